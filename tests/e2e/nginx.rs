@@ -10,18 +10,25 @@ use pygmy_harness::{
 };
 use reqwest::Method;
 use serde_json::json;
-use tokio::process::Command;
+use tokio::process::{Child, Command};
+
+use super::tls::secure;
 
 const MANUAL: &str = include_str!("../../docs/operating/proxy.md");
 
-#[tokio::test]
-async fn feed_and_large_import_pass_nginx() {
+/// The block of the manual that has a text.
+fn block(text: &str) -> &'static str {
+    let mut blocks = MANUAL.split("```nginx").skip(1).filter_map(|rest| rest.split("```").next());
+    blocks.find(|block| block.contains(text)).unwrap()
+}
+
+/// Runs a site in front of the facade. Returns the process and its URL, unless nginx is missing.
+async fn start_nginx(cluster: &Cluster, site: &str) -> Option<(Child, String)> {
     if Command::new("nginx").arg("-v").output().await.is_err() {
-        return skipped::report("nginx", "it is missing; `.ci/run tools` unpacks it");
+        skipped::report("nginx", "it is missing; `.ci/run tools` unpacks it");
+        return None;
     }
-    let cluster = Cluster::start(Spec::one()).await;
     let (directory, address) = (cluster.directory(), format!("127.0.0.1:{}", free_port()));
-    let site = MANUAL.split("```nginx").nth(1).unwrap().split("```").next().unwrap();
     let facade = cluster.facade("").replace("http://", "");
     let site = site.replace("127.0.0.1:8000", &address).replace("127.0.0.1:8080", &facade);
     let temporary = ["client_body", "proxy", "fastcgi", "scgi", "uwsgi"];
@@ -32,9 +39,32 @@ async fn feed_and_large_import_pass_nginx() {
     fs::write(&file, format!("{main} http {{ access_log off; {temporary} {site} }}")).unwrap();
     let mut nginx = Command::new("nginx");
     nginx.args(["-e", "stderr", "-p"]).arg(directory).arg("-c").arg(&file).stdin(Stdio::null());
-    let _nginx = nginx.kill_on_drop(true).spawn().unwrap();
+    let nginx = nginx.kill_on_drop(true).spawn().unwrap();
     let url = format!("http://{address}");
-    until("nginx answers", async || cluster.http.try_get(&format!("{url}/livez")).await).await;
+    until("the facade answers through nginx", async || {
+        cluster.http.try_get(&format!("{url}/livez")).await.filter(|reply| reply.status == 200)
+    })
+    .await;
+    Some((nginx, url))
+}
+
+/// The certificate of the facade is issued for an IP address only.
+#[tokio::test]
+async fn nginx_verifies_facade_by_its_name() {
+    let mut cluster = Cluster::prepare(Spec::one());
+    let authority = secure(&cluster).await.file("ca.pem");
+    cluster.start_facade();
+    let lines = block("proxy_ssl_verify").replace("/etc/pygmy/cluster-ca.pem", &authority);
+    let site = block("upstream pygmy").replace("http://pygmy", "https://pygmy");
+    let server = format!("\nserver {{{}", lines.replace("facade1", "facade"));
+    start_nginx(&cluster, &site.replace("\nserver {", &server)).await;
+}
+
+#[tokio::test]
+async fn feed_and_large_import_pass_nginx() {
+    let cluster = Cluster::start(Spec::one()).await;
+    let Some((_nginx, url)) = start_nginx(&cluster, block("upstream pygmy")).await else { return };
+    let directory = cluster.directory();
 
     let (tokens, admin) = ("/v1/tokens", json!({ "name": "ops", "scopes": ["admin"] }));
     assert_eq!(cluster.http.post(&format!("{url}{tokens}"), &admin, None).await.status, 401);

@@ -43,7 +43,12 @@ pub(crate) fn sign(
     key: &impl PublicKeyData,
     until: Timestamp,
 ) -> Result<Certificate, rcgen::Error> {
-    let mut params = CertificateParams::new(subject.hosts)?;
+    // nginx compares only names, so a machine that is reached by its IP address needs one, too.
+    let mut hosts = subject.hosts.to_vec();
+    if !hosts.iter().any(|host| host == subject.name) {
+        hosts.push(subject.name.to_owned());
+    }
+    let mut params = CertificateParams::new(hosts)?;
     params.distinguished_name.push(DnType::CommonName, subject.name);
     // The default depends on the key alone, and browsers refuse a serial number that recurs.
     params.serial_number = Some(rand::random::<[u8; 16]>().to_vec().into());
