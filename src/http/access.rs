@@ -65,7 +65,12 @@ pub fn authorize(client: &Identity, endpoint: &Endpoint) -> Result<(), ApiError>
         return Ok(());
     }
     let (name, scope) = (client.name.as_deref().unwrap_or_default(), scope.as_str());
-    let detail = format!("The token {name} lacks the scope {scope}. Use a token that has it.");
+    // The wide scope shows all customers, which no shop or till needs.
+    let advice = match narrow.contains(&Scope::Channel) {
+        true => "Give a shop the scope shop, and a till the scope channel, which allow this, too.",
+        false => "Use a token that has it.",
+    };
+    let detail = format!("The token {name} lacks the scope {scope}. {advice}");
     Err(ApiError::new(Code::Forbidden, detail))
 }
 

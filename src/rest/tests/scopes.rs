@@ -104,3 +104,12 @@ async fn checkout_neither_passes_stock_nor_finds_references() {
         }
     }
 }
+
+#[tokio::test]
+async fn refused_hold_advises_narrow_scope() {
+    let store = Store::start().await;
+    let checkout = bearer(&store, "web", &["checkout"]).await;
+    let hold = put("/v1/channel-orders/web:1/hold", &json!({ "lines": [] }));
+    let refused = store.send(hold.header("authorization", &checkout)).await;
+    assert!(refused.problem(Code::Forbidden, NOT_APPLIED).detail.contains("the scope shop"));
+}
