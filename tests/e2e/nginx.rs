@@ -48,11 +48,13 @@ async fn start_nginx(cluster: &Cluster, site: &str) -> Option<(Child, String)> {
     Some((nginx, url))
 }
 
-/// The certificate of the facade is issued for an IP address only.
+/// The hosts of the certificate do not include the name of the facade.
 #[tokio::test]
 async fn nginx_verifies_facade_by_its_name() {
     let mut cluster = Cluster::prepare(Spec::one());
-    let authority = secure(&cluster).await.file("ca.pem");
+    let authority = secure(&cluster).await;
+    authority.issue("facade", &["--facade", "--force", "--host", "shop.internal"]).await;
+    let authority = authority.file("ca.pem");
     cluster.start_facade();
     let lines = block("proxy_ssl_verify").replace("/etc/pygmy/cluster-ca.pem", &authority);
     let site = block("upstream pygmy").replace("http://pygmy", "https://pygmy");
