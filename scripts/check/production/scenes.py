@@ -113,8 +113,10 @@ def publish(first):
     first.refuses("pygmy cluster publish mistake.example.com --timeout 1", "public address")
     assert request(f"https://{NAMES[0]}/livez")[0] == 200, "the working name stays"
     both = first.run("pygmy cluster publish second.example.com")
-    assert f"at https://second.example.com and https://{NAMES[0]}." in both, both
-    assert "second" not in first.run("pygmy cluster publish --remove second.example.com")
+    assert f"which --remove ends: {NAMES[0]}." in both, both
+    assert f"public at https://{NAMES[0]}" not in both, "this run has not tried that name"
+    for result in ("is no longer served", "was not served"):
+        assert result in first.run("pygmy cluster publish --remove second.example.com")
 
 
 def hold_unit(first, token):

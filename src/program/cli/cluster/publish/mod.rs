@@ -37,7 +37,12 @@ pub(in crate::cli) async fn publish(args: Publish) -> Result<CommandOutput, Comm
     if args.remove {
         names.retain(|name| !args.names.contains(name));
         caddy::serve(&names, &facts.api, &authority).await?;
-        return Ok(CommandOutput::ok(summary(&facts.name, &names)));
+        let line = |name: &String| match before.contains(name) {
+            true => format!("{name} is no longer served."),
+            false => format!("{name} was not served."),
+        };
+        let lines: Vec<_> = args.names.iter().map(line).chain(other_names(&names, &[])).collect();
+        return Ok(CommandOutput::ok(lines.join("\n")));
     }
     let own = identify_member(&credentials, &facts, &authority).await?;
     for name in &args.names {
@@ -55,16 +60,18 @@ pub(in crate::cli) async fn publish(args: Publish) -> Result<CommandOutput, Comm
             return Err(error);
         }
     }
+    let public =
+        args.names.iter().map(|name| format!("{} is public at https://{name}.", facts.name));
     let advice = format!("Let an uptime monitor call https://{}/alertz.", args.names[0]);
-    Ok(CommandOutput::ok(format!("{}\n{advice}", summary(&facts.name, &names))))
+    let lines: Vec<_> = public.chain([advice]).chain(other_names(&names, &args.names)).collect();
+    Ok(CommandOutput::ok(lines.join("\n")))
 }
 
-fn summary(member: &str, names: &BTreeSet<String>) -> String {
-    let urls: Vec<_> = names.iter().map(|name| format!("https://{name}")).collect();
-    match urls.is_empty() {
-        true => format!("{member} has no public name."),
-        false => format!("{member} is public at {}.", urls.join(" and ")),
-    }
+/// The names of the site that this run has not tried. An interrupted run may have left a wrong one.
+fn other_names(all: &BTreeSet<String>, tried: &[String]) -> Option<String> {
+    let others: Vec<_> = all.iter().filter(|it| !tried.contains(it)).map(String::as_str).collect();
+    (!others.is_empty())
+        .then(|| format!("Caddy also has these names, which --remove ends: {}.", others.join(", ")))
 }
 
 /// What a server says about itself to anybody.
@@ -132,7 +139,8 @@ async fn await_public(name: &str, own: &Identity, deadline: Instant) -> Result<(
         ),
         Some(_) if !is_open => format!(
             "{what} does not answer: port 443 of {ips} is closed. Check that this is the public \
-             address of this machine, and open the ports 80 and 443 in its firewall"
+             address of this machine, and open the ports 80 and 443 in its firewall. If it cannot \
+             reach its own public address, add `127.0.0.1 {name}` to /etc/hosts"
         ),
         Some(why) => format!(
             "{what} has no trusted certificate ({why}). Check that {ips} is the public address of \
