@@ -73,7 +73,10 @@ fn of_sender(
     if refusals_within(REFUSAL_RECENT_MS) > 0
         || refusals_within(RARE_WINDOW_MS) >= RARE_REFUSALS_MIN && !has_reported(RARE_WINDOW_MS)
     {
-        let text = format!("the store keeps refusing {who}; `pygmy channels` says why");
+        let text = format!(
+            "the store keeps refusing {who}; `pygmy channels` says why. This warning ends 10 \
+             minutes after the last refusal, or after 2 hours if that token reports nothing more"
+        );
         all.push(Concern::after(FAULT_GRACE, text));
     }
     if sender.left_out.is_some_and(|run| is_within(DAY_MS, run.last_ms)) {
