@@ -55,9 +55,9 @@ impl Recipients {
 }
 
 /// The remedy for a lost key.
-pub(crate) const KEY_LOST: &str = "If the key is lost, these files are unreadable, so give a \
-    running store a new key at once: `age-keygen -o new.txt`, and `pygmy cluster settings --set \
-    encrypt_to=$(age-keygen -y new.txt)`";
+pub(crate) const KEY_LOST: &str = "If the key is lost, the earlier backups are unreadable, so give \
+    a running store a new key at once: `age-keygen -o new.txt` (from the package age), and `pygmy \
+    cluster settings --set encrypt_to=$(age-keygen -y new.txt)`";
 
 /// No given key decrypts a file.
 #[derive(Debug, thiserror::Error)]

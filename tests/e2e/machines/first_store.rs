@@ -39,7 +39,7 @@ async fn init_gives_settings_and_shop_token_once() {
     let repeated = [&["cluster", "init"], &flags[..]].concat();
     let beside_running = site.ok("node1", &repeated).await;
     assert!(beside_running.contains("time_zone stays UTC"), "{beside_running}");
-    assert!(beside_running.contains("The archive keeps its key"), "{beside_running}");
+    assert!(beside_running.contains("key.txt is not on this machine"), "{beside_running}");
     assert!(!beside_running.contains("pygmy_") && !fs::exists(&key).unwrap());
 
     node.stop().await;

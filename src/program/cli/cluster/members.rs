@@ -66,8 +66,9 @@ pub(in crate::cli) async fn status(args: Reading) -> Result<CommandOutput, Comma
             return error.into();
         }
         let message = format!(
-            "{error}\nAsk another member with --url, or start this one. With the package, run \
-             `systemctl start pygmy-node`; `journalctl -u pygmy-node` says why it has stopped."
+            "{error}\nAsk another member with --url, or read the log of this one. With the \
+             package, that is `journalctl -u pygmy-node`, and `systemctl start pygmy-node` starts \
+             a stopped member."
         );
         CommandError { message, exit: Exit::Unavailable }
     })?;

@@ -101,12 +101,11 @@ fn unused_key(flags: &FirstStore, encrypt_to: &[String]) -> Option<String> {
     let is_used = wanted.is_some_and(|keys| {
         keys.is_empty() == encrypt_to.is_empty() && keys.iter().all(|key| encrypt_to.contains(key))
     });
-    (!is_used).then(|| {
-        format!(
-            "The archive keeps its key. The key of this command is missing, or is another one. \
-             {KEY_LOST}."
-        )
-    })
+    let why = match &flags.key {
+        Some(file) if !file.exists() => format!("{} is not on this machine", file.display()),
+        Some(_) | None => "this command names another one".to_owned(),
+    };
+    (!is_used).then(|| format!("The archive keeps its key; {why}. {KEY_LOST}."))
 }
 
 fn named_keys(flags: &FirstStore) -> Vec<String> {
