@@ -71,7 +71,16 @@ export async function api(method, path, body) {
   return JSON.parse(text);
 }
 
-export const open = (page, path) => page.goto(`${origin}/ui/#${path}`);
+/** Waits for the contents, because the last page stays until the script of the new one runs. */
+export async function open(page, path) {
+  const { href } = new URL(`${origin}/ui/#${path}`);
+  if (page.url() !== href) {
+    await page.evaluate(() => document.querySelector("#page > div")?.classList.add("left"));
+  }
+  await page.goto(href);
+  await page.locator("#page > div:not(.left)").waitFor({ state: "attached" });
+}
+
 export const see = (page, selector, hasText) =>
   page.locator(selector, { hasText }).first().waitFor();
 export const stat = (page, name, value) =>
