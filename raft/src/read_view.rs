@@ -218,10 +218,19 @@ impl ReadViews {
         hashes.unwrap_or_default()
     }
 
-    /// Whether a checkpoint has work without new entries: erased data, or references to index.
+    /// Whether a checkpoint has work without new entries: erased data, references to index, or sums
+    /// of sales to save.
     pub(crate) fn has_history_to_rewrite(&self) -> std::io::Result<bool> {
-        Ok(self.head()?.history.has_erased_data()
+        let history = Arc::clone(&self.head()?.history);
+        Ok(history.has_erased_data()
+            || history.has_unsaved_sums(self.level())
             || self.references.load().is_being_built(self.level()))
+    }
+
+    /// Whether the sums of sales that wait for a checkpoint should not grow further.
+    pub(crate) fn has_many_unsaved_sums(&self) -> std::io::Result<bool> {
+        let level = self.level();
+        Ok(self.head()?.history.has_many_unsaved_sums(level))
     }
 
     pub(crate) fn needs_search(&self, command: &Command) -> bool {

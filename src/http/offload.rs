@@ -29,6 +29,8 @@ pub static DISK: Threads = Threads::new(8);
 /// For searches of the history without an index. However many there are, they take one CPU, and no
 /// thread from the other reads.
 pub static SCAN: Threads = Threads::new(1);
+/// For the reports of sales, and for their sums.
+pub static SALES: Threads = Threads::new(1);
 /// For long work in memory, which continues while the disk hangs.
 pub static CPU: Threads = Threads::new(4);
 

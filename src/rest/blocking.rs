@@ -1,10 +1,14 @@
 //! Reads that may wait for the disk or take long, moved off the threads that serve requests.
 
+use std::sync::Arc;
+
 use pygmy_http::{
     offload,
     problem::{ApiError, Code},
     request_id,
 };
+use pygmy_raft::read_view::ReadViews;
+use pygmy_storage::query::View;
 use tokio::task::JoinError;
 
 /// Runs a read that may wait for the disk.
@@ -19,6 +23,15 @@ pub(super) async fn scan<T: Send + 'static>(
     read: impl FnOnce() -> pygmy_storage::Result<T> + Send + 'static,
 ) -> Result<T, ApiError> {
     offload::SCAN.run(move || read_in_place(read)).await.map_err(interrupted)?
+}
+
+/// Runs work on the sums of sales. Each gets a view that is at least as new as the one before.
+pub(super) async fn sum_sales<T: Send + 'static>(
+    views: Arc<ReadViews>,
+    work: impl FnOnce(Arc<View>) -> pygmy_storage::Result<T> + Send + 'static,
+) -> Result<T, ApiError> {
+    let run = move || read_in_place(|| work(views.view()));
+    offload::SALES.run(run).await.map_err(interrupted)?
 }
 
 /// Runs long work on data in memory.

@@ -36,6 +36,7 @@ mod query;
 mod refusal_log;
 pub mod registry;
 mod render;
+mod sales_upkeep;
 mod settings;
 mod shelf_filter;
 mod shortage;

@@ -49,6 +49,7 @@ use crate::{
     pause::watch_pauses,
     refusal_log::{RefusalLog, Sent},
     render::json_reply,
+    sales_upkeep,
 };
 
 /// The memory for request bodies, unless [`LONGEST_BODIES_MIN`] bodies need more.
@@ -127,6 +128,7 @@ impl Api {
             draining,
         );
         watch_pauses();
+        sales_upkeep::start(&node);
         Self(Arc::new(Shared {
             token_requirement: TokenRequirement::default(),
             identities: Cache::new(TOKENS_MAX),

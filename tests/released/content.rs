@@ -1,5 +1,7 @@
 //! Compares the content of a store with the replies of a release.
 
+use std::collections::BTreeMap;
+
 use pygmy_harness::{cluster::Cluster, process::pygmy_ok, until};
 use serde_json::Value;
 
@@ -37,8 +39,11 @@ pub(crate) async fn expect_content(cluster: &Cluster, release: &Release) {
     }
     if let Some(Value::Object(reads)) = release.expected_if_any("reads") {
         for (path, expected) in reads {
-            let found = read(cluster, &path).await;
-            expect_contains(&found, &expected, &format!("{}: {path}", release.name));
+            let mut replies = [read(cluster, &path).await, expected];
+            if path.starts_with("/v1/sales") {
+                replies.iter_mut().for_each(join_locations);
+            }
+            expect_contains(&replies[0], &replies[1], &format!("{}: {path}", release.name));
         }
     }
     if let Some(tokens) = release.expected_if_any("tokens") {
@@ -48,6 +53,21 @@ pub(crate) async fn expect_content(cluster: &Cluster, release: &Release) {
         let found = serde_json::from_str(&pygmy_ok(&list).await).unwrap();
         expect_contains(&found, &tokens, &format!("{}: /v1/tokens", release.name));
     }
+}
+
+/// Adds up the rows of a report of sales that differ only in their location. A release has counted
+/// units where their order was placed, and they now count where they have left.
+fn join_locations(report: &mut Value) {
+    let mut sums = BTreeMap::<String, i64>::new();
+    for row in report["rows"].as_array().unwrap() {
+        for (field, value) in row.as_object().unwrap() {
+            let name = format!("{} {} {field}", row["channel"], row["currency"]);
+            if let Some(number) = value.as_i64().filter(|_| field != "currency_decimals") {
+                *sums.entry(name).or_default() += number;
+            }
+        }
+    }
+    report["rows"] = serde_json::to_value(sums).unwrap();
 }
 
 /// The items of a release after the raise to level 16. The van of `bcdcb34` has sold 2 shirts that

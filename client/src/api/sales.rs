@@ -68,7 +68,8 @@ pub struct SalesRow {
     /// The item's reorder point.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub reorder_point: Option<u64>,
-    /// By `location`: where it was sold or refunded. Missing for sales from the pool.
+    /// By `location`: the one that the units have left. Missing for units that wait for their
+    /// shipment, and for orders without stock that name no location.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub location: Option<String>,
     /// Those of the sold units that are in channel orders, so that no amount includes them. Missing
@@ -78,4 +79,7 @@ pub struct SalesRow {
     /// The same for the returned units.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub unpriced_returned: u64,
+    /// The orders that have sold these units, channel orders included. Missing if there are none.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub orders: u64,
 }

@@ -92,7 +92,8 @@ impl<E: Environment> StateMachine<E> {
         let next = self.read_views.next();
         let entries = next.saturating_sub(self.last_checkpoint.0);
         let is_time = TypeConfig::<E>::now() - self.last_checkpoint.1 >= self.policy.interval;
-        let due = (entries >= self.policy.entries && !self.postponed)
+        let is_full = entries >= self.policy.entries || self.read_views.has_many_unsaved_sums()?;
+        let due = (is_full && !self.postponed)
             || (is_time && (entries > 0 || self.read_views.has_history_to_rewrite()?));
         if due {
             self.start_checkpoint(next);

@@ -8,7 +8,7 @@ import { usedColumns } from "./source.js";
 /** The units of a row that its amounts are for. Channel orders have no money. */
 const priced = (row, name) => row[name] - (row[`unpriced_${name}`] ?? 0);
 export const hasUnpriced = (row) => Boolean(row.unpriced_sold || row.unpriced_returned);
-const hasMoney = (row) =>
+export const hasMoney = (row) =>
   !hasUnpriced(row) ||
   priced(row, "sold") + priced(row, "returned") > 0 ||
   Boolean(row.sales_cents || row.refunds_cents);
@@ -67,5 +67,5 @@ export const byLocation = (rows) =>
   rows.some((row) => row.location) &&
   card(
     "By location",
-    report("Location", rows, (row) => titleOf(row.location) ?? "From the pool"),
+    report("Location", rows, (row) => titleOf(row.location) ?? "Not shipped yet, or without stock"),
   );

@@ -1,4 +1,4 @@
-// The sales of a period: its units, its money by day from the journal, and its exports.
+// The sales of a period: its units and its money by the day of the sale, and its exports.
 
 import { get, list, url } from "./api.js";
 import {
@@ -31,10 +31,10 @@ import { day, money, number } from "./format.js";
 import { setQuery } from "./listing.js";
 import { poll } from "./live.js";
 import { hasLocations } from "./locations.js";
-import { byChannel, byItem, byLocation, hasUnpriced } from "./sales-report.js";
+import { byChannel, byItem, byLocation, hasMoney, hasUnpriced } from "./sales-report.js";
 import { sourceFilter } from "./source.js";
 
-/** The store adds up the whole period for each request, so this page does not follow changes. */
+/** Each sale changes this page, so it does not follow the changes. */
 const POLL_MS = 30_000;
 const FIRST_ITEMS = 20;
 const CHANNELS_MAX = 1000;
@@ -63,15 +63,15 @@ function dayBars(name, period, values, format) {
 }
 
 /** The units of all channels, and the orders of both kinds. */
-function renderUnits(period, { totals, channel_orders = 0 }, days, journalDays) {
-  const sum = (rows, name) => rows.reduce((sum, row) => sum + row[name], 0);
+function renderUnits(period, { totals, channel_orders }, days) {
+  const sum = (rows, name) => rows.reduce((sum, row) => sum + (row[name] ?? 0), 0);
   const ofDays = [...Map.groupBy(days, ({ date }) => date)];
   const sold = new Map(ofDays.map(([date, rows]) => [date, sum(rows, "sold")]));
   return [
     stats({
       "Units sold": number(sum(totals, "sold")),
       "Units returned": number(sum(totals, "returned")),
-      Orders: number(channel_orders + sum(journalDays, "sales")),
+      Orders: number(sum(totals, "orders")),
       "Of them channel orders": channel_orders ? number(channel_orders) : null,
     }),
     days.length > 0 && card("Units by day of sale", dayBars("Units", period, sold, number)),
@@ -92,13 +92,13 @@ function render(period, days) {
       "Tax in the total": amount(sum("tax_cents")),
     }),
     card(
-      `Money by day of booking${days[0].currency ? `, in ${days[0].currency}` : ""}`,
+      `Money by day of sale${days[0].currency ? `, in ${days[0].currency}` : ""}`,
       dayBars("Sales", period, sales, amount),
       table("Days", days, [
         ["Day", ordersOf, "wide"],
-        ["Orders", (row) => number(row.sales), "right"],
+        ["Orders", (row) => number(row.orders ?? 0), "right"],
         ["Sales", (row) => amount(row.sales_cents), "right"],
-        ["Refunds", (row) => (row.refunds ? amount(row.refunds_cents) : null), "right"],
+        ["Refunds", (row) => (row.refunds_cents ? amount(row.refunds_cents) : null), "right"],
         ["Total", (row) => amount(row.amount_cents), "right"],
       ]),
     ),
@@ -146,28 +146,28 @@ export function page({ query, signal }) {
     const say = (text) => patch(view, h("div.card", empty(text)));
     if (!isValid()) return say("Choose the first and the last day of a period.");
     const report = (by, count) => list("/v1/sales", "rows", { ...parameters(), by }, count, signal);
-    const [days, channels, units, places, items] = await Promise.all([
-      list("/v1/journal/days", "days", parameters(), Infinity, signal),
+    const [channels, days, places, items] = await Promise.all([
       get("/v1/sales", { ...parameters(), by: "channel", limit: CHANNELS_MAX }, signal),
       report("day", Infinity),
       hasLocations() ? report("location", Infinity) : { rows: [] },
       report("item", wanted),
     ]);
-    if (!days.rows.length && !items.rows.length) return say("No sales or refunds in this period.");
+    if (!items.rows.length) return say("No sales or refunds in this period.");
     source.reveal(channels.rows);
     const currencies = Map.groupBy(days.rows, (row) => `${row.currency} ${row.currency_decimals}`);
-    const booked = [...currencies.values()].map((days) => render(valuesOf(form), days));
+    const priced = [...currencies.values()].filter((days) => days.some(hasMoney));
     patch(
       view,
-      renderUnits(valuesOf(form), channels, units.rows, days.rows),
+      renderUnits(valuesOf(form), channels, days.rows),
       channels.rows.some(hasUnpriced) && h("p.note.plain", UNPRICED),
       byChannel(channels.rows),
       byLocation(places.rows),
       byItem(items.rows, items.hasMore && button("Show more", showMore)),
-      booked,
+      priced.map((days) => render(valuesOf(form), days)),
     );
   });
-  const about = `Units by day of sale, and money by day of booking (${timeZone()}).`;
+  const about =
+    `By the day of each sale and refund (${timeZone()}). The journal has the days of booking.`;
   return [
     heading("Sales", about, step("Earlier", -1), step("Later", 1)),
     form,

@@ -306,7 +306,7 @@ async fn reads_show_locations() {
         ("items/1/ledger?location=main", "rows", "delta", "-3, -2, -5, 10"),
         ("items/1/ledger?limit=4", "rows", "delta location", "-4 null, -1 town, 2 town, -2 main"),
         (&feed, "changes", "event", "stock_changed, sold, shipped"),
-        ("sales?by=location", "rows", "location sold", "null 4, town 1"),
+        ("sales?by=location", "rows", "location sold", "main 3, town 2"),
         ("orders?location=town", "orders", "id", "1"),
         ("journal?location=town", "rows", "order", "1"),
     ] {

@@ -5,9 +5,10 @@ use serde_json::json;
 
 use super::{
     facts::{minutes_ago, of, table, till},
-    shipping::ok,
+    locations::lamps,
+    shipping::{ok, patch},
 };
-use crate::fixtures::store::{Store, get, post, request};
+use crate::fixtures::store::{Store, get, post, put, request};
 
 async fn week() -> Store {
     let store = Store::start().await;
@@ -55,4 +56,54 @@ async fn pages_and_export_have_all_rows() {
     let rows: Vec<_> = file.text().lines().collect();
     assert_eq!((rows.len(), rows[1]), (5, ",web,1,,Title 1,4,1,3.60,-0.90,2.70,0.00,,2,5,"));
     store.get("/v1/sales?by=colour").await.problem(Code::Malformed, None);
+}
+
+/// The journal has the day of the booking, and so cannot give the orders of a past week.
+#[tokio::test]
+async fn orders_count_at_time_of_sale() {
+    let store = week().await;
+    ok(&store, patch("/v1/items/1", &json!({ "sku": "L" }))).await;
+    let lines = json!([{ "sku": "L", "quantity": 1, "shipped": 1 }]);
+    let sold = json!({ "revision": 1, "lines": lines, "happened_at": minutes_ago(2 * 24 * 60) });
+    ok(&store, put("/v1/channel-orders/shop:1", &sold)).await;
+    let past = ok(&store, get(&format!("/v1/sales?by=day&to={}", minutes_ago(60)))).await;
+    assert_eq!(table(&past["rows"], "orders sold sales_cents"), ["1 2 200", "1 1 0"]);
+    assert_eq!(table(&past["totals"], "orders sold sales_cents"), ["2 3 200"]);
+    assert_eq!(past["channel_orders"], 1);
+}
+
+#[tokio::test]
+async fn units_count_where_they_have_left() {
+    let store = lamps().await;
+    let report = |revision, shipped, location: Option<&str>| {
+        let line = json!({ "sku": "L", "quantity": 1, "shipped": shipped, "location": location });
+        put("/v1/channel-orders/shop:1", &json!({ "revision": revision, "lines": [line] }))
+    };
+    let places = async |query: &str| {
+        let page = ok(&store, get(&format!("/v1/sales?by=location&{query}"))).await;
+        table(&page["rows"], "location sold returned amount_cents")
+    };
+    ok(&store, report(1, 0, None)).await;
+    assert_eq!(places("").await, ["null 1 0 0"]);
+    ok(&store, report(2, 1, Some("town"))).await;
+    assert_eq!(places("").await, ["town 1 0 0"]);
+    ok(&store, report(3, 1, Some("outlet"))).await;
+    assert_eq!(places("").await, ["outlet 1 0 0"]);
+
+    let lines = json!([{ "item": 1, "quantity": 3 }]);
+    ok(&store, post("/v1/orders", &json!({ "lines": lines, "shipping_cents": 49 }))).await;
+    ok(&store, post("/v1/orders/2/ship", &of(1, json!({ "location": "main" })))).await;
+    ok(&store, post("/v1/orders/2/ship", &json!({ "location": "town" }))).await;
+    let back = json!({ "restock": true, "location": "van" });
+    ok(&store, post("/v1/orders/2/return", &of(1, back))).await;
+    assert_eq!(places("").await, ["town 2 0 249", "main 1 1 0", "outlet 1 0 0"]);
+    assert_eq!(places("location=town").await, ["town 2 0 249"]);
+}
+
+#[tokio::test]
+async fn deleted_item_keeps_its_title() {
+    let store = week().await;
+    assert_eq!(store.send(request("DELETE", "/v1/items/2")).await.status, 204);
+    let page = ok(&store, get("/v1/sales")).await;
+    assert_eq!(table(&page["rows"], "item title available")[1], "2 Title 2 null");
 }

@@ -3,6 +3,8 @@
 //! The limit comes from sled (see [`VALUE_BYTES_MAX`]). A record is split into parts below the
 //! limit. The first part has their number, and all are written in one atomic batch.
 
+use std::ops::RangeInclusive;
+
 use super::{Batch, Engine, Key, Level, Pair, Record, VALUE_BYTES_MAX, codec};
 use crate::{Error, Result};
 
@@ -65,8 +67,20 @@ pub fn get(engine: &dyn Engine, key: Key) -> Result<Option<Record>> {
 
 /// All records whose keys have the tag of `key`, in key order.
 pub fn scan(engine: &dyn Engine, key: Key) -> impl Iterator<Item = Result<(Key, Record)>> {
-    let range = key.family();
-    let mut pairs = engine.scan(&range);
+    records(engine.scan(&key.family()))
+}
+
+/// The records with some keys of one tag, in key order.
+pub fn scan_range(
+    engine: &dyn Engine,
+    keys: RangeInclusive<Key>,
+) -> impl Iterator<Item = Result<(Key, Record)>> {
+    records(engine.scan(&(keys.start().encode(0)..=keys.end().encode(u16::MAX))))
+}
+
+fn records(
+    mut pairs: impl Iterator<Item = Result<Pair>>,
+) -> impl Iterator<Item = Result<(Key, Record)>> {
     std::iter::from_fn(move || pairs.next().map(|first| whole(first?, &mut pairs)))
 }
 

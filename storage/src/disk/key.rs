@@ -56,6 +56,12 @@ pub enum Key {
     CountPartPage(u64),
     /// The sales of unknown SKUs in the orders on this page.
     UnknownSalePage(u64),
+    /// A piece of the sums of sales. This kind and the next two are saved in this sequence.
+    SalesPiece(u64),
+    /// What the pieces of this chunk of orders are derived from.
+    SalesSources(u64),
+    /// The state up to which the sums of sales are complete.
+    SalesProgress,
 }
 
 /// Bytes of an encoded key.
@@ -87,6 +93,9 @@ impl Key {
             Self::References(chunk) => (b'R', chunk),
             Self::CountPartPage(page) => (b'n', page),
             Self::UnknownSalePage(page) => (b'w', page),
+            Self::SalesPiece(number) => (b's', number),
+            Self::SalesSources(chunk) => (b'S', chunk),
+            Self::SalesProgress => (b'P', 0),
         }
     }
 
@@ -131,6 +140,9 @@ impl Key {
             b'R' => Self::References(number),
             b'n' => Self::CountPartPage(number),
             b'w' => Self::UnknownSalePage(number),
+            b's' => Self::SalesPiece(number),
+            b'S' => Self::SalesSources(number),
+            b'P' if number == 0 => Self::SalesProgress,
             b'v' if number == 0 => Self::LogVote,
             b'c' if number == 0 => Self::LogCommitted,
             b'p' if number == 0 => Self::LogPurged,
@@ -161,7 +173,9 @@ mod tests {
             Key::LedgerSummary(3),
             Key::OrderSummary(2),
             Key::OrderSummary(300),
+            Key::SalesProgress,
             Key::References(4),
+            Key::SalesSources(4),
             Key::AmendmentPage(6),
             Key::LogCommitted,
             Key::LogEntries(7),
@@ -179,6 +193,7 @@ mod tests {
             Key::Orders(2),
             Key::LogPurged,
             Key::ReservationPage(5),
+            Key::SalesPiece(5),
             Key::CustomerCountPage(5),
             Key::LogVote,
             Key::UnknownSalePage(2),

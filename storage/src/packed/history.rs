@@ -17,10 +17,11 @@ use super::{
     chunk_cache::{Access, Cache},
     cold_amendments::{self, PageSummaries, PageSummary},
     order_chunk, read_record,
+    sales_sums::SalesRecords,
 };
 use crate::{
     Error, Result,
-    disk::{Batch, Damage, Engine, Key, Level, Record, blob},
+    disk::{Batch, Damage, Engine, Key, Level, Record, blob, level::STORED_SALES},
     model::{
         Amendment, Cancellation, ChangeRow, ItemId, KeyRecord, LedgerRow, LogIndex, Order, OrderId,
         Pool, RefundRow,
@@ -49,6 +50,7 @@ pub struct History {
     ledger: Cache<LedgerRow>,
     keys: Cache<KeyRecord>,
     pub(crate) item_changes: ItemChanges,
+    pub(crate) sales: SalesRecords,
     retained: Mutex<Retained>,
     /// Whether some chunks of orders still have erased data.
     has_erased_data: AtomicBool,
@@ -116,6 +118,7 @@ impl History {
             ledger: Cache::default(),
             keys: Cache::with_capacity(CACHED_KEY_CHUNKS),
             item_changes: ItemChanges::default(),
+            sales: SalesRecords::default(),
             retained: Mutex::default(),
             has_erased_data: AtomicBool::new(false),
             uncached_reads: AtomicU64::new(0),
@@ -333,6 +336,35 @@ impl History {
     /// Whether some chunks of orders still have erased data, which the next checkpoints remove.
     pub fn has_erased_data(&self) -> bool {
         self.has_erased_data.load(Ordering::Acquire)
+    }
+
+    /// Whether some sums of sales wait for a checkpoint, in a cluster of this feature level.
+    pub fn has_unsaved_sums(&self, level: Level) -> bool {
+        level >= STORED_SALES && self.sales.has_unsaved()
+    }
+
+    /// Whether so many wait that a checkpoint is due before its time.
+    pub fn has_many_unsaved_sums(&self, level: Level) -> bool {
+        level >= STORED_SALES && self.sales.has_many_unsaved()
+    }
+
+    /// A record of the sums of sales.
+    pub(crate) fn sum_record(&self, key: Key) -> Result<Option<Arc<Record>>> {
+        match self.sales.unsaved_record(key) {
+            Some(record) => Ok(Some(record)),
+            None => self.read(|engine| Ok(blob::get(engine, key)?.map(Arc::new))),
+        }
+    }
+
+    /// See [`SalesRecords::scan_pieces`].
+    pub(crate) fn scan_sales_pieces(
+        &self,
+        numbers: RangeInclusive<u64>,
+        visit: &mut dyn FnMut(u64, &Record) -> Result<bool>,
+    ) -> Result<()> {
+        let read =
+            |keys, count| self.read(|engine| blob::scan_range(engine, keys).take(count).collect());
+        self.sales.scan_pieces(numbers, read, visit)
     }
 
     /// The cancellations of a chunk. They may have reasons that were erased since.

@@ -10,6 +10,7 @@ mod history_scan;
 mod item_changes;
 pub(crate) mod order_chunk;
 mod reference_index;
+pub(crate) mod sales_sums;
 mod sequence;
 mod shelf_periods;
 mod stock_references;

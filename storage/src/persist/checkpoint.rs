@@ -22,7 +22,10 @@ pub use self::{dirty::DirtyPages, load::load};
 use super::{PAGE_KINDS, encode_page, ids_of, page_of, references::Indexing};
 use crate::{
     Error, Result,
-    disk::{Batch, Engine, Key, Record, blob, codec, level::COLD_AMENDMENTS},
+    disk::{
+        Batch, Engine, Key, Record, blob, codec,
+        level::{COLD_AMENDMENTS, STORED_SALES},
+    },
     model::{Amendment, OrderId, Pool},
     packed::{
         CHUNK_ROWS, Chunk, FirstChunks, History, Packed, Sequence, change_chunk,
@@ -128,12 +131,17 @@ pub fn write(
         is_left = rewritten.len() < erased.len();
     }
     indexing.write((&mut batch, &mut packer), rewritten, throttle)?;
+    let sums = match state.level() >= STORED_SALES {
+        true => history.sales.save(engine, &mut batch, state.index())?,
+        false => Vec::new(),
+    };
     blob::put(engine, &mut batch, Key::Meta, &Record::of(&Meta::of(state)))?;
     engine.allocate(batch.bytes() as u64)?;
     history.write(batch, [&erased, &dirty.keys], cooled)?;
     engine.sync()?;
     index.extend(new_summaries);
     indexing.finish();
+    history.sales.forget(sums);
     history.end_rewrite(is_left);
     Ok(Packed { archived_below, ..all_packed(state) })
 }

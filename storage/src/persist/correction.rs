@@ -127,6 +127,9 @@ impl Correction {
             | Key::CountPartPage(_)
             | Key::UnknownSalePage(_)
             | Key::References(_)
+            | Key::SalesPiece(_)
+            | Key::SalesSources(_)
+            | Key::SalesProgress
             | Key::ErasedData(_)
             | Key::LogEntries(_)
             | Key::LogVote

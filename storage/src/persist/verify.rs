@@ -127,6 +127,7 @@ pub fn verify(view: &View) -> Result<Vec<Check>> {
     let index = view.history.index();
     let counted = format!("{} summaries", index.orders().len() + index.ledger().len());
     checks.push(summary_findings.into_check("summaries of the history's chunks", counted));
+    checks.push(view.check_sales_sums()?);
     Ok(checks)
 }
 

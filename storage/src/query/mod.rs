@@ -31,7 +31,7 @@ pub use self::{
     orderable::{Orderable, StockCursor, StockPage, add_texts},
     past_orders::Searches,
     reservations::ReservationFilter,
-    sales::{SalesGroup, SalesQuery, SalesSums},
+    sales::{Day, GoneItem, SalesGroup, SalesQuery, SalesReport, SalesSums, Share},
     shelf_moves::ShelfUnits,
     stocktake::{Counted, Stocktake},
 };

@@ -32,6 +32,7 @@ fn store_without_its_middle() -> Machine {
     m.run(order(&[(1, 1)]));
     m.run(cancel(&m.view(), ORDERS + 1, None));
     m.run(Command::DeleteItem(DeleteItem { id: 2, precondition: Precondition::None }));
+    m.view().update_sales().unwrap();
     m.checkpoint();
     let m = m.restarted();
     let (engine, mut batch) = (m.history.engine(), Batch::default());
@@ -67,10 +68,8 @@ fn short_answers_read_no_other_chunks() {
     assert!(no_sales.unwrap().rows.iter().map(|row| row.delta).eq([1, 99_999]));
     assert_eq!(view.deleted_skus(0).unwrap().len(), 1);
 
-    let (mut query, mut sold) = (SalesQuery::default(), 0);
-    query.period_ms = 2001..2011;
-    view.walk_sales(&query, &mut |_, sums| sold += sums.sold).unwrap();
-    assert_eq!(sold, 10);
+    let query = SalesQuery { period_ms: 3001..3011, ..sales::everything() };
+    assert_eq!(view.sales_report(&query).unwrap().unwrap().totals[0].sums.sold, 10);
 }
 
 /// The filters of the deleted chunks claim about one in a thousand of these items.

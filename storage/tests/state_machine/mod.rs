@@ -43,6 +43,7 @@ mod reservations;
 mod restore;
 mod returns;
 mod sales;
+mod sales_scan;
 mod shared_limits;
 mod shelf_debts;
 mod shop_model;
@@ -183,6 +184,7 @@ impl Machine {
     }
 
     fn assert_consistent(&self) {
+        self.view().update_sales().unwrap();
         for check in verify::verify(&self.view()).unwrap() {
             assert!(check.mismatches.is_empty(), "{check:?}");
         }

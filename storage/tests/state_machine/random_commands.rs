@@ -67,6 +67,10 @@ impl Step {
     pub(super) fn plain(kind: u8, item: u64, units: u64, other: u64) -> Self {
         Self { kind, item, units, other, key: None, wait_ms: 0, event: Event::Nothing }
     }
+
+    pub(super) fn after(self, wait_ms: u64) -> Self {
+        Self { wait_ms, ..self }
+    }
 }
 
 /// The command of a step for a machine in its current state.
@@ -675,6 +679,20 @@ pub(super) fn of_branches(item: u64, units: u64, random: &mut ChaCha8Rng) -> Com
     }
 }
 
+/// A step that is often a report or an edit. With branches, it may change one of them first.
+pub(super) fn shop_step(m: &mut Machine, has_branches: bool, random: &mut ChaCha8Rng) -> Step {
+    let kind = match random.random_range(0..KINDS + 24) {
+        18 | SETS_POLICY => 6,
+        kind @ KINDS.. => 54 + kind % 12,
+        kind => kind,
+    };
+    let [item, units, other] = [1..4, 1..6, 0..20].map(|range| random.random_range(range));
+    if has_branches && random.random_bool(0.2) {
+        m.run(of_branches(item, units, random));
+    }
+    Step::plain(kind, item, units, other)
+}
+
 /// Long runs on a stocked shop, so that reports, edits and locations meet the other commands often.
 #[test]
 fn growing_orders_keep_invariants() {
@@ -682,22 +700,8 @@ fn growing_orders_keep_invariants() {
         let (mut m, mut random) = (Machine::latest(), ChaCha8Rng::seed_from_u64(seed));
         m.run(stock_policy(seed % 4 > 0));
         for _ in 0..200 {
-            let kind = match random.random_range(0..KINDS + 24) {
-                18 | SETS_POLICY => 6,
-                kind @ KINDS.. => 54 + kind % 12,
-                kind => kind,
-            };
-            let [item, units, other] = [1..4, 1..6, 0..20].map(|range| random.random_range(range));
-            if seed >= 300 && random.random_bool(0.2) {
-                m.run(of_branches(item, units, &mut random));
-            }
-            let proposal = propose(
-                &m,
-                Step {
-                    wait_ms: random.random_range(0..12),
-                    ..Step::plain(kind, item, units, other)
-                },
-            );
+            let step = shop_step(&mut m, seed >= 300, &mut random);
+            let proposal = propose(&m, step.after(random.random_range(0..12)));
             let (before, is_late) = (m.view(), books_kept_sales(&m, &proposal.command));
             m.apply(&proposal);
             if !is_recorded(&proposal.command) && !is_late {

@@ -19,7 +19,9 @@ export async function salesAreChartedAndExported() {
   const { days } = await api("GET", "/v1/journal/days?time_zone=Asia/Tokyo");
   const month = days.at(-1).date.slice(0, 7);
   const ofMonth = days.filter(({ date }) => date.startsWith(month));
-  const euros = ofMonth.filter(({ currency }) => currency === "EUR").map((day) => day.sales_cents);
+  const { rows: sold } = await api("GET", "/v1/sales?by=day&time_zone=Asia/Tokyo");
+  const isShown = ({ date, currency }) => date.startsWith(month) && currency === "EUR";
+  const euros = sold.filter(isShown).map((day) => day.sales_cents);
   const format = new Intl.NumberFormat("en-GB", { style: "currency", currency: "EUR" }).format;
   await open(phone, `/sales?month=${month}`);
   await stat(phone, "Sales", format(euros.reduce((sum, cents) => sum + cents) / 100));
@@ -46,6 +48,8 @@ export async function channelIsReportedAndFiltered() {
   await open(page, `/sales?from=${date}&to=${date}`);
   await see(page, "[aria-label=Channels] tbody tr:only-child", "town3€16.95");
   await see(page, "[aria-label=Items] tbody tr:only-child", /TEA-653€16\.95.*97$/);
+  await stat(page, "Orders", "1");
+  await stat(page, "Total", "€16.95");
   const hasItem = async () => (await download(page, "Export sales by item")).includes("TEA-65");
   await until("the export", hasItem);
   await page.getByRole("textbox", { name: "Channel" }).fill("web");

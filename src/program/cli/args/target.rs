@@ -14,6 +14,8 @@ use crate::{
 
 /// The address of a facade with its default configuration.
 pub(in crate::cli) const URL_DEFAULT: &str = "http://127.0.0.1:8080";
+/// A little longer than a facade waits for a long read.
+const LONG_READ_TIMEOUT: Duration = Duration::from_secs(65);
 
 /// Address and time limit of requests to a store.
 #[derive(Debug, Args)]
@@ -46,10 +48,29 @@ impl Remote {
         &self,
         members: &MemberScheme,
     ) -> Result<Client, CommandError> {
+        self.connect(members, self.timeouts())
+    }
+
+    /// The client of a read that can take long. It waits as long as a facade does, because a second
+    /// attempt would only make another node do the same work.
+    pub(in crate::cli) fn client_for_long_read(&self) -> Result<Client, CommandError> {
+        let mut timeouts = self.timeouts();
+        if !self.given.timeout {
+            timeouts.total = LONG_READ_TIMEOUT;
+        }
+        timeouts.attempt = timeouts.total;
+        self.connect(&MemberScheme::default(), timeouts)
+    }
+
+    fn timeouts(&self) -> Timeouts {
         let mut timeouts = Timeouts::within(Duration::from_secs(self.timeout));
         if self.given.timeout {
             timeouts.nobody_there = timeouts.total;
         }
+        timeouts
+    }
+
+    fn connect(&self, members: &MemberScheme, timeouts: Timeouts) -> Result<Client, CommandError> {
         Target::find(&self.url, &self.given, &self.ca)?
             .with_members(members)
             .client(timeouts, self.token.read()?)

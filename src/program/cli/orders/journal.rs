@@ -19,7 +19,7 @@ const LACKS: &str =
     "The journal has no channel orders, because their own systems keep their money.";
 
 pub(in crate::cli) async fn journal(args: Journal) -> Result<CommandOutput, CommandError> {
-    let client = args.reading.remote.client()?;
+    let client = args.reading.remote.client_for_long_read()?;
     let filter = JournalFilter::from(args.rows);
     let (text, cursor) = if args.days {
         let page = client.execute(ListJournalDays::new(&filter)).await?;

@@ -38,7 +38,7 @@ const COLUMNS: [&str; 17] = [
 
 pub(in crate::cli) async fn sales(args: Sales) -> Result<CommandOutput, CommandError> {
     let by: Vec<_> = args.by.iter().map(String::as_str).collect();
-    let client = args.reading.remote.client()?;
+    let client = args.reading.remote.client_for_long_read()?;
     let zone = match &args.rows.time_zone {
         None if by.contains(&"day") && !args.reading.json => local_time::zone_name(&client).await?,
         named => named.clone(),
@@ -58,7 +58,7 @@ pub(in crate::cli) async fn sales(args: Sales) -> Result<CommandOutput, CommandE
             row.title.get_or_insert_with(|| "(shipping and other)".to_owned());
         }
         if by_location {
-            row.location.get_or_insert_with(|| "(pool)".to_owned());
+            row.location.get_or_insert_with(|| "(none)".to_owned());
         }
         if by_channel {
             row.channel.get_or_insert_with(|| "(none)".to_owned());

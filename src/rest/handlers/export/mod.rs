@@ -45,7 +45,7 @@ use self::{
     orders::Orders,
     row_writer::{Format, RowWriter},
 };
-use super::sales::{Groups, SalesRequest};
+use super::sales::{self as report, Groups};
 use crate::{
     blocking::read_blocking,
     extract::Params,
@@ -160,7 +160,7 @@ pub(super) async fn export(
         _ => Format::Csv,
     };
     let what = params.get(&ExportQuery::WHAT).unwrap_or_default();
-    let report = (what == "sales").then(|| SalesRequest::of(&mut params));
+    let sales_query = (what == "sales").then(|| report::query_of(&mut params));
     let counted = params.peek(&ExportQuery::REFERENCE).map(str::to_owned);
     let is_for_spreadsheet = params.get(&ExportQuery::FOR) == Some("spreadsheet");
     let mut source = source(what, is_for_spreadsheet, &mut params);
@@ -181,15 +181,17 @@ pub(super) async fn export(
         return Err(ApiError::new(Code::Overloaded, detail));
     };
     let reply = api.read(freshness).await?;
-    let view = Arc::clone(&reply.view);
+    let mut view = Arc::clone(&reply.view);
     if what == "items" {
         table.set_currency_decimals(Currency::decimals_of(view.state.policy().currency));
     }
     if let Some(reference) = counted {
         differences::check_exists(Arc::clone(&view), reference).await?;
     }
-    if let Some(report) = report {
-        source = Box::new(sales::Sales::new(report.groups(&view).await?.0));
+    if let Some(query) = sales_query {
+        let found;
+        (found, view) = report::report(&api, query).await?;
+        source = Box::new(sales::Sales::new(found.groups));
     }
     let export = Export { view, source, format, table, has_begun: false, _permit: permit };
     let chunks = stream::try_unfold(Some(export), async |export| {

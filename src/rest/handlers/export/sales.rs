@@ -1,10 +1,13 @@
 //! The export of the report of sales.
 
 use pygmy_client::api::PAGE_LIMIT_MAX;
-use pygmy_storage::{model::Currency, query::View};
+use pygmy_storage::{
+    model::Currency,
+    query::{SalesGroup, View},
+};
 
 use super::{Source, row_writer::RowWriter};
-use crate::handlers::sales::Group;
+use crate::handlers::sales::rows;
 
 const COLUMNS: [&str; 15] = [
     "date",
@@ -28,13 +31,14 @@ const COLUMNS: [&str; 15] = [
 const UNPRICED: [&str; 2] = ["unpriced_sold", "unpriced_returned"];
 
 pub(super) struct Sales {
-    groups: std::vec::IntoIter<Group>,
+    groups: std::vec::IntoIter<SalesGroup>,
     has_unpriced: bool,
 }
 
 impl Sales {
-    pub(super) fn new(groups: Vec<Group>) -> Self {
-        Self { has_unpriced: groups.iter().any(Group::has_unpriced), groups: groups.into_iter() }
+    pub(super) fn new(groups: Vec<SalesGroup>) -> Self {
+        let has_unpriced = groups.iter().any(|group| group.sums.unpriced != [0; 2]);
+        Self { has_unpriced, groups: groups.into_iter() }
     }
 }
 
@@ -46,7 +50,8 @@ impl Source for Sales {
     }
 
     fn write_rows(&mut self, view: &View, out: &mut RowWriter) -> pygmy_storage::Result<bool> {
-        for row in self.groups.by_ref().take(PAGE_LIMIT_MAX).map(|group| group.row(view)) {
+        let groups = Vec::from_iter(self.groups.by_ref().take(PAGE_LIMIT_MAX));
+        for row in rows(view, &groups)? {
             if !out.is_csv() {
                 out.row(&row);
                 continue;

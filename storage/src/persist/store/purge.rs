@@ -11,7 +11,7 @@ use crate::{
     Result,
     disk::Volume,
     model::LogIndex,
-    packed::{History, Packed},
+    packed::{History, Packed, sales_sums},
     persist::{checkpoint::all_packed, snapshot},
     query::View,
 };
@@ -57,6 +57,11 @@ fn copy_into(
     export_throttled(view, &mut out, throttle)?;
     let engine = volume.open_engine(engine)?;
     snapshot::import(&mut BufReader::with_capacity(1 << 18, input), &*engine, throttle)?;
+    match sales_sums::copy(&**view.history.engine(), &*engine, throttle) {
+        // Sums without their progress are derived again.
+        Err(error) if error.is_damage() => {}
+        copied => copied?,
+    }
     // The state is not loaded from the copy, because that would double its memory.
     let packed = all_packed(&view.state);
     let history = History::open(engine, packed, view.state.level(), throttle)?;

@@ -238,6 +238,7 @@ pub(super) enum Line {
     },
     Shelves,
     Offers,
+    Sales,
     Totals,
     Waiting {
         #[arg(key)]

@@ -2,13 +2,16 @@
 
 use std::error::Error;
 
-use pygmy_storage::model::{Command, Deduction, Item, Outcome, StockChange};
+use pygmy_storage::{
+    model::{Command, Deduction, Item, Outcome, StockChange},
+    query::{SalesGroup, SalesQuery},
+};
 
 use super::{
     commands::{Clock, LAMP, START_MS, command, dated, set_location},
     language::{DAY_MS, Line},
 };
-use crate::state_machine::{Machine, at, channel_orders, locations::shelf, stock_policy};
+use crate::state_machine::{Machine, at, channel_orders, locations::shelf, sales, stock_policy};
 
 /// The lamps of a store whose line names no stock.
 const STOCK: [(&str, u64); 3] = [("main", 5), ("town", 3), ("van", 4)];
@@ -103,6 +106,7 @@ impl Store {
                 "ok".to_owned()
             }
             Line::Shelves => self.by_location(|name| shelf(&self.machine, LAMP, name)),
+            Line::Sales => self.sales(),
             Line::Offers => {
                 let offers = self.by_location(|name| lamp.available_at(name).into());
                 format!("pool={} {offers}", lamp.available())
@@ -167,6 +171,18 @@ impl Store {
 
     fn by_location(&self, units: impl Fn(&str) -> i128) -> String {
         let parts = self.locations.iter().map(|name| format!("{name}={}", units(name)));
+        Vec::from_iter(parts).join(" ")
+    }
+
+    fn sales(&self) -> String {
+        let query = SalesQuery { by_location: true, ..sales::everything() };
+        let mut groups = self.machine.view().sales_report(&query).unwrap().unwrap().groups;
+        groups.sort_by_key(|group| group.location.clone());
+        let parts = groups.iter().map(|SalesGroup { location, sums, .. }| {
+            let returned = (sums.returned > 0).then(|| format!("-{}", sums.returned));
+            let name = location.as_deref().unwrap_or("none");
+            format!("{name}={}{}", sums.sold, returned.unwrap_or_default())
+        });
         Vec::from_iter(parts).join(" ")
     }
 

@@ -1,0 +1,207 @@
+//! Divides the sales and refunds of an order among its lines and places.
+
+use std::sync::Arc;
+
+use super::{
+    moves::{Move, MoveKind, Reported, Step},
+    places::{Places, Purpose},
+};
+use crate::model::{FullOrder, LogIndex, LogTimeMs, Money, Order, OrderLine, Sale, Source};
+
+/// What one line has at one location in a sale or a refund. All shares add up to the journal.
+#[derive(Debug, Clone, Copy)]
+pub struct Share<'a> {
+    pub order: &'a Order,
+    /// `None` for shipping, and for a refund that names no units.
+    pub line: Option<&'a OrderLine>,
+    /// The log index of the line's sale. An item that was created later only has its number.
+    pub index: LogIndex,
+    /// When the sale or the refund has happened.
+    pub time_ms: LogTimeMs,
+    /// Who has reported it.
+    pub source: &'a Source,
+    pub location: Option<&'a Arc<str>>,
+    pub is_refund: bool,
+    /// Sold units, or returned and cancelled ones.
+    pub units: u64,
+    pub money: Money,
+}
+
+/// A sale or a refund.
+#[derive(Clone, Copy)]
+struct Fact<'a> {
+    source: &'a Source,
+    at_ms: LogTimeMs,
+    purpose: Purpose<'a>,
+}
+
+/// The part of a fact that concerns one line.
+struct Part<'a> {
+    line: Option<&'a OrderLine>,
+    index: LogIndex,
+    units: u64,
+    money: Money,
+}
+
+struct Divider<'a, 'v> {
+    order: &'a Order,
+    places: Places,
+    visit: &'v mut dyn FnMut(Share<'_>),
+}
+
+/// Visits the shares of an order that has these moves.
+pub(super) fn visit_shares(row: &FullOrder, moves: &[Move], visit: &mut dyn FnMut(Share<'_>)) {
+    let record = row.record();
+    let mut divider = Divider { order: &row.order, places: Places::of(row, moves), visit };
+    if !record.is_credit_note() && !record.is_stock_only {
+        divider.sale(record, &record.source, record.date_ms());
+    }
+    for one in row.amendment.iter().flat_map(|amendment| amendment.additions()) {
+        divider.sale(&one.as_order(record), &one.source, one.at_ms);
+    }
+    for one in moves {
+        if let MoveKind::Reported(reported) = &one.kind {
+            divider.reported(one, reported);
+        }
+    }
+    if !row.returns().is_empty() || row.cancellation.is_some() {
+        let sale = row.sale();
+        let values = sale.values();
+        Refunds { divider, sale: &sale, unrefunded: values.clone(), values }.visit_all(row);
+    }
+}
+
+impl Divider<'_, '_> {
+    /// The sale of the order itself, or one of its additions.
+    fn sale(&mut self, sold: &Arc<Order>, source: &Source, at_ms: LogTimeMs) {
+        let (fact, mut left) = (Fact { source, at_ms, purpose: Purpose::Sale }, sold.paid());
+        let values = Sale::of(sold).values().into_iter().map(Some).take(sold.lines.len());
+        for (at, value) in values.chain([None]).enumerate() {
+            let (line, money) = (sold.lines.get(at), value.unwrap_or(left).at_most(left));
+            left = left.minus(money);
+            let units = line.map_or(0, |line| line.quantity);
+            self.divide(fact, Part { line, index: sold.index, units, money });
+        }
+    }
+
+    fn reported(&mut self, one: &Move, Reported { units, step, index, at_ms, source }: &Reported) {
+        let dropped;
+        let line = match self.order.lines.iter().find(|line| line.item == one.item) {
+            Some(line) => line,
+            None => {
+                dropped = OrderLine { item: one.item, ..OrderLine::default() };
+                &dropped
+            }
+        };
+        let purpose = match step {
+            Step::Sold => Purpose::Sale,
+            Step::Returned => Purpose::Return(source.location.as_ref()),
+            Step::Cancelled => Purpose::Cancellation,
+        };
+        let part = Part { line: Some(line), index: *index, units: *units, money: Money::default() };
+        self.divide(Fact { source, at_ms: *at_ms, purpose }, part);
+    }
+
+    /// Visits a part at each of its places.
+    fn divide(&mut self, Fact { source, at_ms, purpose }: Fact<'_>, part: Part<'_>) {
+        let Part { line, index, units: mut units_left, money: mut money_left } = part;
+        let has_shelf = |line: &&OrderLine| !line.is_untracked || self.order.is_stock_only;
+        let item = line.filter(has_shelf).map(|line| line.item);
+        for (place, units) in self.places.take(item, units_left, purpose) {
+            let money = match units == units_left {
+                true => money_left,
+                false => money_left.part(units.into(), units_left.into()),
+            };
+            (units_left, money_left) = (units_left - units, money_left.minus(money));
+            let units = if matches!(purpose, Purpose::Refund) { 0 } else { units };
+            if units > 0 || money != Money::default() {
+                (self.visit)(Share {
+                    order: self.order,
+                    line,
+                    index,
+                    time_ms: source.time(at_ms),
+                    source,
+                    location: place.as_ref(),
+                    is_refund: !matches!(purpose, Purpose::Sale),
+                    units,
+                    money,
+                });
+            }
+        }
+    }
+}
+
+/// Divides the refunds of an order among its lines. The shipping follows the last line.
+struct Refunds<'a, 'v> {
+    divider: Divider<'a, 'v>,
+    sale: &'a Sale,
+    values: Vec<Money>,
+    unrefunded: Vec<Money>,
+}
+
+impl Refunds<'_, '_> {
+    fn visit_all(mut self, row: &FullOrder) {
+        let (order, sale) = (&*row.order, self.sale);
+        let shipping = order.lines.len();
+        for one in row.returns() {
+            let named = one.subject.cancelled.iter().chain(&one.subject.refunded);
+            let mut units: Vec<_> = named.map(|&(at, units)| (at as usize, units)).collect();
+            units.extend(one.by_position(order.lines.iter().map(|line| line.item)));
+            let purpose = match one.lines.is_empty() {
+                _ if !one.subject.refunded.is_empty() || units.is_empty() => Purpose::Refund,
+                true => Purpose::Cancellation,
+                false => Purpose::Return(one.source.location.as_ref()),
+            };
+            units.extend((one.subject.has_shipping || units.is_empty()).then_some((shipping, 1)));
+            let fact = Fact { source: &one.source, at_ms: one.at_ms, purpose };
+            self.refund(fact, &units, row.refund_of(one));
+        }
+        if let Some((one, money)) = row.cancellation.as_ref().zip(row.cancel_refund()) {
+            let mut progress =
+                sale.progress(&row.amendment.as_deref().cloned().unwrap_or_default());
+            // Without the lines of a parcel that was reported later.
+            let sold_before = (0..shipping).take_while(|at| sale.index_of(*at) <= one.index);
+            progress.truncate(sold_before.count());
+            let has_shipped = progress.iter().any(|line| line.shipped > line.returned);
+            let lines = progress.iter().enumerate();
+            let lines = lines.filter(|(at, _)| !has_shipped || sale.is_cancellable(*at));
+            let mut units: Vec<_> =
+                lines.map(|(at, line)| (at, sale.cancelled_units(at, line))).collect();
+            units.push((shipping, u64::from(!has_shipped)));
+            let (source, at_ms) = (&one.source, one.date_ms());
+            self.refund(Fact { source, at_ms, purpose: Purpose::Cancellation }, &units, money);
+        }
+    }
+
+    fn weight(&self, at: usize, units: u64) -> Money {
+        let order = self.divider.order;
+        match order.lines.get(at) {
+            Some(line) if order.is_credit_note() => {
+                Money { cents: line.unit_price_cents.max(1).saturating_mul(units), tax_cents: 0 }
+            }
+            line => self.values[at]
+                .part(units.into(), line.map_or(1, |line| line.quantity).into())
+                .at_most(self.unrefunded[at]),
+        }
+    }
+
+    /// Divides an amount among units, which are named by the position of their line.
+    fn refund(&mut self, fact: Fact<'_>, units: &[(usize, u64)], mut left: Money) {
+        let weights: Vec<_> = units.iter().map(|&(at, units)| self.weight(at, units)).collect();
+        let mut all = weights.iter().copied().fold(Money::default(), Money::plus);
+        for (place, (&(at, units), weight)) in units.iter().zip(&weights).enumerate() {
+            let mut money = left.part(weight.cents.into(), all.cents.into());
+            if place + 1 == weights.len() {
+                money = left;
+            } else if all.tax_cents > 0 {
+                money.tax_cents =
+                    left.part(weight.tax_cents.into(), all.tax_cents.into()).tax_cents;
+            }
+            (left, all) = (left.minus(money), all.minus(*weight));
+            self.unrefunded[at] = self.unrefunded[at].minus(money);
+            let line = self.divider.order.lines.get(at);
+            let units = if line.is_some() { units } else { 0 };
+            self.divider.divide(fact, Part { line, index: self.sale.index_of(at), units, money });
+        }
+    }
+}
