@@ -218,11 +218,12 @@ impl ReadViews {
         hashes.unwrap_or_default()
     }
 
-    /// Whether a checkpoint has work without new entries: erased data, references to index, or sums
-    /// of sales to save.
+    /// Whether a checkpoint has work without new entries: erased data, references to index, old
+    /// summaries, or sums of sales to save.
     pub(crate) fn has_history_to_rewrite(&self) -> std::io::Result<bool> {
         let history = Arc::clone(&self.head()?.history);
         Ok(history.has_erased_data()
+            || history.index().lacks_detail(self.level())
             || history.has_unsaved_sums(self.level())
             || self.references.load().is_being_built(self.level()))
     }

@@ -118,6 +118,7 @@ pub(super) fn from_params(params: &mut Params) -> (Listing, Option<String>, Opti
         words,
         in_stock: params.get(&ItemQuery::IN_STOCK),
         available_below: params.get(&ItemQuery::AVAILABLE_BELOW),
+        watch: None,
         sort: params.get(&ItemQuery::SORT).unwrap_or_default(),
     };
     let after = params.cursor_with(|text| position(&listing, text));

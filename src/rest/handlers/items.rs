@@ -17,6 +17,7 @@ use pygmy_raft::{node::Freshness, proposal::Reply};
 use pygmy_storage::{
     model::{Command, DeleteItem, Item, Outcome},
     query::View,
+    state::Watch,
 };
 
 use crate::{
@@ -58,11 +59,16 @@ pub(crate) async fn list(
         return cart_reply(&api, freshness, &cart).await;
     }
     let shelf = ShelfFilter::take(&mut params);
-    let (limit, (listing, query, after)) = (params.limit(), listing::from_params(&mut params));
+    let (limit, (mut listing, query, after)) = (params.limit(), listing::from_params(&mut params));
     let is_active = params.get(&ItemQuery::ACTIVE);
     let is_low = params.get(&ItemQuery::REORDER);
     let is_below_zero = params.get(&ItemQuery::BELOW_ZERO);
     let shares = params.get(&ItemQuery::SHARED_CODES);
+    listing.watch = match (is_low, is_below_zero) {
+        (_, Some(true)) => Some(Watch::Doubt),
+        (Some(true), _) => Some(Watch::Reorder),
+        _ => None,
+    };
     let is_narrowed =
         is_active.or(is_low).or(is_below_zero).or(shares).is_some() || shelf.is_some();
     params.finish()?;
@@ -76,7 +82,7 @@ pub(crate) async fn list(
             let holds = |item: &Item| {
                 is_active != Some(item.is_inactive)
                     && is_low.is_none_or(|wanted| wanted == item.needs_reorder())
-                    && is_below_zero != Some(item.below_zero() == 0 && item.withheld() == 0)
+                    && is_below_zero.is_none_or(|wanted| wanted == Watch::Doubt.has(item))
                     && shares
                         .is_none_or(|wanted| wanted == view.state.shared_names(item).any(|_| true))
                     && shelf.as_ref().is_none_or(|filter| filter.matches(item))

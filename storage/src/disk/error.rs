@@ -76,6 +76,9 @@ pub enum Error {
         /// The pruned history.
         what: &'static str,
     },
+    /// The request for a read has ended before the read.
+    #[error("the read was abandoned by its request")]
+    Abandoned,
 }
 
 /// The result of a storage operation.
@@ -110,7 +113,8 @@ impl Error {
             | Self::Locked { .. }
             | Self::Failed { .. }
             | Self::Replaced { .. }
-            | Self::Gone { .. } => false,
+            | Self::Gone { .. }
+            | Self::Abandoned => false,
         }
     }
 
@@ -141,7 +145,8 @@ impl Error {
             | Self::Locked { .. }
             | Self::Failed { .. }
             | Self::Replaced { .. }
-            | Self::Gone { .. } => false,
+            | Self::Gone { .. }
+            | Self::Abandoned => false,
         }
     }
 }

@@ -171,6 +171,8 @@ pub(crate) const FORMER_CODES: Level = Level(17);
 pub const PRODUCTION_SETTINGS: Level = Level(17);
 /// The state database has the sums of sales.
 pub const STORED_SALES: Level = Level(17);
+/// The summaries of the ledger have its shelves, and its papers by kind and location.
+pub(crate) const SUMMARIZED_PLACES: Level = Level(17);
 
 impl Level {
     /// The level of the first release, and of records without a level.

@@ -61,6 +61,11 @@ pub(crate) fn location_key(location: &str) -> u64 {
     codec::hash64(19, location.as_bytes())
 }
 
+/// The key of the rows of the ledger that an item has at a location.
+pub(crate) fn shelf_key(item: ItemId, location: &str) -> u64 {
+    codec::hash64(23, &(item ^ location_key(location)).to_le_bytes())
+}
+
 /// Rows that a listing would otherwise search among all those of channel orders.
 #[derive(Clone, Copy)]
 pub(crate) enum RareRow {

@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use super::{ItemId, LogIndex, LogTimeMs, OrderId, Source};
-use crate::disk::Since;
+use super::{ItemId, LogIndex, LogTimeMs, OrderId, Source, location_key};
+use crate::disk::{Since, codec};
 
 /// The reason of a stock change other than a sale.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -67,6 +67,13 @@ impl StockReason {
         [Self::Received, Self::Count, Self::Damaged, Self::Returned, Self::Correction]
             .into_iter()
             .find(|reason| reason.as_str() == name)
+    }
+
+    /// The key that its rows with a reference have in the filter of a chunk's summary: all of them,
+    /// or those of one location.
+    pub(crate) fn paper_key(self, location: Option<&str>) -> u64 {
+        let place = location.map_or(0, location_key);
+        codec::hash64(24, &place.wrapping_add(self as u64).to_le_bytes())
     }
 
     /// Whether it sells or ships units.

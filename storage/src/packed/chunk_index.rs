@@ -72,6 +72,12 @@ impl ChunkIndex {
         self.ledger.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
+    /// Whether the next checkpoints have old summaries of the ledger to build again. They begin
+    /// with the newest.
+    pub fn lacks_detail(&self, level: Level) -> bool {
+        self.ledger().front().is_some_and(|oldest| oldest.detail() < Detail::at::<LedgerRow>(level))
+    }
+
     /// Those of some summarized chunks of the ledger in which a row that is no sale may have a
     /// reference.
     pub(crate) fn ledger_chunks_with(&self, reference: &str, chunks: Range<u64>) -> BTreeSet<u64> {

@@ -13,7 +13,7 @@ use std::{
 };
 
 use super::{
-    CHUNK_ROWS, Chunk, ChunkIndex, ItemChanges, Packed, SharedChunk, ShelfPeriods,
+    CHUNK_ROWS, Chunk, ChunkIndex, ItemChanges, Packed, SharedChunk, ShelfPeriods, abandon,
     chunk_cache::{Access, Cache},
     cold_amendments::{self, PageSummaries, PageSummary},
     order_chunk, read_record,
@@ -274,6 +274,7 @@ impl History {
 
     /// Runs a read of the engine between two batches, and records the damage that it finds.
     fn read<T>(&self, read: impl FnOnce(&dyn Engine) -> Result<T>) -> Result<T> {
+        abandon::check()?;
         let shared = self.batches.read().unwrap_or_else(PoisonError::into_inner);
         let result = read(&*self.engine);
         drop(shared);

@@ -1,6 +1,7 @@
 //! Layer 3: the history. Numbered rows that leave memory in packed chunks, and the summaries that
 //! find them again. Knows the records, but no state.
 
+mod abandon;
 pub(crate) mod change_chunk;
 mod chunk_cache;
 mod chunk_index;
@@ -18,6 +19,7 @@ mod summary;
 mod undo_log;
 
 pub use self::{
+    abandon::read_for,
     chunk_index::ChunkIndex,
     history::{History, Pin},
     history_scan::CHUNKS_READ_MAX,

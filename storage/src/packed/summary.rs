@@ -12,11 +12,11 @@ use super::{CHUNK_ROWS, Chunk};
 use crate::{
     disk::{
         Filter, Key, Level, Since,
-        level::{FACTS, INDEXED_REFERENCES, SUMMARIZED_KINDS},
+        level::{FACTS, INDEXED_REFERENCES, SUMMARIZED_KINDS, SUMMARIZED_PLACES},
     },
     model::{
         Imported, ItemId, LedgerRow, LogTimeMs, MAIN, Order, RareRow, Source, StockReason,
-        customer_key, item_key, parts_hash, reference_keys,
+        customer_key, item_key, parts_hash, reference_keys, shelf_key,
         spelling::{spelling, spelling_of_whole},
         spelling_hash,
     },
@@ -26,6 +26,8 @@ use crate::{
 pub trait Indexed: DeserializeOwned {
     /// Whether summaries have the references of the rows, too.
     const HAS_REFERENCES: bool;
+    /// Whether the rows have [keys of their places](Self::add_places).
+    const HAS_PLACES: bool = false;
 
     /// The key of a chunk of these rows.
     fn chunk(number: u64) -> Key;
@@ -41,6 +43,9 @@ pub trait Indexed: DeserializeOwned {
 
     /// Adds the keys of its kinds.
     fn add_kinds(&self, _keys: &mut Vec<u64>) {}
+
+    /// Adds the keys of its shelf and its paper.
+    fn add_places(&self, _keys: &mut Vec<u64>) {}
 
     /// The items that it names.
     fn items(&self) -> impl Iterator<Item = ItemId> {
@@ -110,6 +115,7 @@ impl Indexed for Order {
 
 impl Indexed for LedgerRow {
     const HAS_REFERENCES: bool = false;
+    const HAS_PLACES: bool = true;
 
     fn chunk(number: u64) -> Key {
         Key::Ledger(number)
@@ -133,6 +139,15 @@ impl Indexed for LedgerRow {
         let is_rare = is_shown && !self.reason.is_of_sale();
         keys.extend(is_rare.then(|| RareRow::NoSale(self.item).key()));
         keys.extend((self.reason == StockReason::Deleted).then(|| RareRow::Deletion.key()));
+    }
+
+    fn add_places(&self, keys: &mut Vec<u64>) {
+        // For `main`, the key of the item stands in. So a store with one location has no more keys.
+        let location = self.source.shelf();
+        keys.extend((*location != *MAIN).then(|| shelf_key(self.item, location)));
+        if self.stock_reference().is_some() {
+            keys.extend([None, Some(&**location)].map(|place| self.reason.paper_key(place)));
+        }
     }
 
     fn items(&self) -> impl Iterator<Item = ItemId> {
@@ -185,6 +200,9 @@ pub struct Summary {
     /// In the ledger, they replace the references in `filter`.
     #[serde(with = "Since::<16>")]
     pub stock_references: Box<[u32]>,
+    /// Whether `filter` has the shelves and the papers of the rows.
+    #[serde(with = "Since::<17>")]
+    pub has_places: bool,
 }
 
 /// The summaries of one history, from the first chunk on without gaps. A clone costs a few
@@ -205,11 +223,13 @@ pub(super) enum Detail {
     References,
     BothKeys,
     Kinds,
+    Places,
 }
 
 impl Detail {
     pub(super) fn at<T: Indexed>(level: Level) -> Self {
         match level {
+            _ if level >= SUMMARIZED_PLACES && T::HAS_PLACES => Self::Places,
             _ if level >= SUMMARIZED_KINDS => Self::Kinds,
             _ if level >= FACTS => Self::BothKeys,
             _ if level >= INDEXED_REFERENCES && T::HAS_REFERENCES => Self::References,
@@ -235,6 +255,7 @@ impl Summary {
 
     pub(super) fn detail(&self) -> Detail {
         match (self.has_kinds, self.has_both_keys, self.has_references) {
+            _ if self.has_places => Detail::Places,
             (true, ..) => Detail::Kinds,
             (_, true, _) => Detail::BothKeys,
             (.., true) => Detail::References,
@@ -249,6 +270,23 @@ impl Summary {
     pub(crate) fn may_have_item(&self, item: ItemId) -> bool {
         (!self.has_kinds || self.item_span.as_ref().is_some_and(|span| span.contains(&item)))
             && self.filter.may_contain(item_key(item))
+    }
+
+    /// Whether a row of the ledger may be of an item at a location.
+    pub(crate) fn may_have_shelf(&self, item: ItemId, location: &str) -> bool {
+        let has_key = self.has_places && location != &**MAIN;
+        self.may_have_item(item) && (!has_key || self.filter.may_contain(shelf_key(item, location)))
+    }
+
+    /// Whether a row of the ledger may have a [key of papers](StockReason::paper_key).
+    pub(crate) fn may_have_paper(&self, key: u64) -> bool {
+        (!self.has_kinds || !self.stock_references.is_empty())
+            && (!self.has_places || self.filter.may_contain(key))
+    }
+
+    /// The earliest time at which a row has happened, unless it was imported.
+    pub(crate) fn earliest_ms(&self) -> LogTimeMs {
+        self.happened_ms.map_or(self.first_ms, |ms| ms.min(self.first_ms))
     }
 
     /// Whether a row of the ledger that is no sale may have the reference with this hash and these
@@ -294,6 +332,9 @@ impl Summary {
             if detail >= Detail::Kinds {
                 row.add_kinds(&mut keys);
             }
+            if detail >= Detail::Places {
+                row.add_places(&mut keys);
+            }
             if let Some(reference) =
                 row.reference().filter(|text| has_references && last.replace(*text) != Some(text))
             {
@@ -327,6 +368,7 @@ impl Summary {
             has_references: detail >= Detail::References,
             has_both_keys: detail >= Detail::BothKeys,
             has_kinds: detail >= Detail::Kinds,
+            has_places: detail >= Detail::Places,
             happened_ms: chunk.rows.iter().filter_map(|row| row.source()?.happened_ms).min(),
             imported: ImportedSpan::of(chunk.rows.iter().filter_map(|row| row.imported())),
         }

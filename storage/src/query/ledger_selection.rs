@@ -35,7 +35,7 @@ impl<'a> Selection<'a> {
     /// Whether a chunk of the ledger may have a selected row of an item.
     pub(super) fn may_have(&self, item: ItemId, summary: &Summary) -> bool {
         let needs_rare_row = !self.has_sales && self.location != Some(&**MAIN);
-        summary.may_have_item(item)
+        summary.may_have_shelf(item, self.location.unwrap_or(&MAIN))
             && (!needs_rare_row || summary.may_have_kind(RareRow::NoSale(item)))
     }
 

@@ -45,7 +45,7 @@ use crate::{
         Reservation, ReservationId, StockroomRefusal,
     },
     packed::{CHUNK_ROWS, History, Pin},
-    state::State,
+    state::{State, Watch},
 };
 
 /// A state at one log index with its history. The state machine publishes views.
@@ -119,9 +119,10 @@ impl View {
         page(rows, limit, |item| item.id)
     }
 
-    /// The number of items with a shelf below zero. It reads all items.
+    /// The number of items with a shelf below zero.
     pub fn items_below_zero(&self) -> usize {
-        self.state.catalog.items().values().filter(|item| item.below_zero() > 0).count()
+        let doubted = self.state.catalog.watched().items(Watch::Doubt).iter();
+        doubted.filter_map(|id| self.item(*id)).filter(|item| item.below_zero() > 0).count()
     }
 
     /// The topics, sorted, with the number of their items.

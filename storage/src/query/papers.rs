@@ -6,7 +6,7 @@ use super::View;
 use crate::{
     Result,
     model::{LedgerRow, LogIndex, StockReason},
-    packed::{CHUNK_ROWS, Summary},
+    packed::CHUNK_ROWS,
 };
 
 /// A page ends after about this many rows, so that a rare kind of paper holds no thread for long.
@@ -36,27 +36,40 @@ impl View {
         Ok(())
     }
 
-    /// Offers `take` the references of a kind, newest first, from below a row of the ledger. Each
-    /// comes with the log index of its row. `take` accepts it only if that is its newest one,
-    /// because an earlier page has had the others. Returns the row that ends the page, if more may
-    /// follow.
+    /// Offers `take` the references of a kind, at all locations or at one, newest first, from below
+    /// a row of the ledger. Each comes with the log index of its row. `take` accepts it only if
+    /// that is its newest one, because an earlier page has had the others. Returns the row that
+    /// ends the page, if more may follow.
     pub fn paper_references(
         &self,
-        reason: StockReason,
+        (reason, location): (StockReason, Option<&str>),
         (below, limit): (u64, usize),
         take: &mut dyn FnMut(&Arc<str>, LogIndex) -> Result<bool>,
     ) -> Result<Option<u64>> {
         let mut end = below.min(self.state.catalog.ledger().next());
-        let may_have = |one: &Summary| !one.has_kinds || !one.stock_references.is_empty();
+        let (summaries, key) = (self.history.index().ledger(), reason.paper_key(location));
+        let may_have = |chunk: u64| {
+            let summary = usize::try_from(chunk).ok().and_then(|place| summaries.get(place));
+            summary.is_none_or(|summary| summary.may_have_paper(key))
+        };
+        let is_wanted = |row: &LedgerRow| {
+            row.reason == reason && location.is_none_or(|name| **row.source.shelf() == *name)
+        };
         let (mut seen, mut taken, mut read, mut last_index) = (BTreeSet::new(), 0, 0, None);
         while end > 0 {
             let (start, mut rows) = ((end - 1) / CHUNK_ROWS * CHUNK_ROWS, Vec::new());
-            self.state.walk_ledger(Some(&self.history), (start..end, &may_have), &mut |row| {
-                rows.push(Arc::clone(row));
-                Ok(())
-            })?;
+            if may_have(start / CHUNK_ROWS) {
+                self.state.walk_ledger(
+                    Some(&self.history),
+                    (start..end, &|_| true),
+                    &mut |row| {
+                        rows.push(Arc::clone(row));
+                        Ok(())
+                    },
+                )?;
+            }
             for (number, row) in (start..end).rev().zip(rows.iter().rev()) {
-                let reference = row.reference.as_ref().filter(|_| row.reason == reason);
+                let reference = row.reference.as_ref().filter(|_| is_wanted(row));
                 let new = reference.filter(|text| !seen.contains(*text));
                 // No page ends within an entry.
                 let is_full = read >= ROWS_READ_MAX || taken >= limit && new.is_some();

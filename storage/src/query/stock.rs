@@ -49,7 +49,7 @@ impl View {
             }
         }
         question.read(state, Some(&self.history), Replay::Backward, &mut search)?;
-        if let Some(count_ms) = question.count_ms {
+        if let Some(count_ms) = question.count_ms.filter(|_| search.has_main()) {
             self.shipments_since(count_ms, &mut |one| {
                 search.add(state, one, Replay::Backward, count_ms)
             })?;

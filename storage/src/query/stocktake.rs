@@ -9,7 +9,7 @@ use super::View;
 use crate::{
     Result,
     model::{CountPart, Item, ItemId, LedgerRow, LogTimeMs, StockReason},
-    packed::{CHUNK_ROWS, chunks_before},
+    packed::{CHUNK_ROWS, Summary, chunks_before},
     state::OpenCounts,
 };
 
@@ -104,7 +104,10 @@ impl View {
             first_ms = first_ms.min(row.at_ms);
         })?;
         let later = chunks_before(&self.history.index().ledger(), first_ms) * CHUNK_ROWS..u64::MAX;
-        self.state.walk_ledger(Some(&self.history), (later, &|_| true), &mut |row| {
+        // A correction has the time of its count.
+        let last_ms = rows.keys().map(|(.., ms)| *ms).max();
+        let may_correct = |summary: &Summary| Some(summary.earliest_ms()) <= last_ms;
+        self.state.walk_ledger(Some(&self.history), (later, &may_correct), &mut |row| {
             if (row.reason, row.counted) == (StockReason::Count, None)
                 && let Some(count) = rows.get_mut(&key(row)).filter(|it| it.index < row.index)
             {
@@ -126,6 +129,13 @@ impl View {
             let shelf = item.shelf_at(location)?;
             (shelf.units != 0 && shelf.counted_ms < since_ms).then_some(item.id)
         })
+    }
+
+    /// The number of the items that the books have at a location, without some counted ones.
+    pub fn uncounted_beside(&self, location: &str, counted: &BTreeSet<ItemId>) -> u64 {
+        let counted = counted.iter().filter_map(|id| self.item(*id));
+        let counted = counted.filter(|item| !item.is_untracked && item.units_at(location) != 0);
+        self.state.catalog.countable_at(location) - counted.count() as u64
     }
 
     /// The items that a full count has to answer for, although it does not name them: those that

@@ -5,13 +5,16 @@ use std::{collections::BTreeSet, num::Wrapping, sync::Arc};
 use serde::{Deserialize, Serialize};
 
 use super::{
-    ChangedItems, Check, Effects, Findings, IdRuns, Meta, State, Table, stocked::Stocked,
-    table::RowLog, text_map::TextMap,
+    ChangedItems, Check, Effects, Findings, IdRuns, Meta, State, Table,
+    stocked::Stocked,
+    table::RowLog,
+    text_map::TextMap,
+    watched::{Marks, Watched},
 };
 use crate::{
     disk::{Level, Since, codec, level::RETIRED_ITEM_IDS},
     model::{
-        Item, ItemId, LedgerRow, LogIndex, NameKind, PriceHistory, PriceSpan, RecordKind,
+        Item, ItemId, LedgerRow, LogIndex, MAIN, NameKind, PriceHistory, PriceSpan, RecordKind,
         Rejection, StateHash, barcode::in_capitals, capital_key, code_key, padded, record_hash,
     },
     packed::{Packed, Sequence},
@@ -46,12 +49,17 @@ pub(crate) struct Catalog {
     sharing: imbl::OrdSet<ItemId>,
     /// Derived: the items of each expected delivery.
     expected: imbl::OrdSet<(Arc<str>, ItemId)>,
+    /// Derived: those of them with incoming units.
+    incoming: imbl::OrdSet<(Arc<str>, ItemId)>,
     /// Derived: the items without stock.
     sold_out: imbl::OrdSet<ItemId>,
     /// Derived: the items that changed recently in more than their stock. The search index catches
     /// up from it.
     changed_items: ChangedItems,
     stocked: Stocked,
+    /// The same for tracked items.
+    countable: Stocked,
+    watched: Watched,
 }
 
 /// The items of a page, with the price histories of those that have one.
@@ -91,13 +99,13 @@ impl State {
             line.is_some_and(|line| line.incoming() > 0)
         };
         let part = self.open_counts.all().values().find(|part| part.location == location);
-        let expected = || self.catalog.expected.iter().find(is_short).map(|(it, _)| &**it);
+        let expected = || self.catalog.incoming.iter().find(is_short).map(|(it, _)| &**it);
         part.map(|part| &*part.reference).or_else(expected)
     }
 
-    /// The first reference of an expected delivery that is sorted after a text.
-    pub fn expected_after(&self, text: &str) -> Option<&Arc<str>> {
-        let mut lines = self.catalog.expected.range((Arc::<str>::from(text), ItemId::MAX)..);
+    /// The first reference of a delivery with incoming units that is sorted after a text.
+    pub fn incoming_after(&self, text: &str) -> Option<&Arc<str>> {
+        let mut lines = self.catalog.incoming.range((Arc::<str>::from(text), ItemId::MAX)..);
         lines.find(|(reference, _)| **reference != *text).map(|(reference, _)| reference)
     }
 
@@ -164,6 +172,16 @@ impl Catalog {
         &self.sold_out
     }
 
+    pub(crate) fn watched(&self) -> &Watched {
+        &self.watched
+    }
+
+    /// The number of tracked items whose shelf at a location is not empty in the books.
+    pub(crate) fn countable_at(&self, location: &str) -> u64 {
+        let without_shelves = if location == &**MAIN { self.watched.lying_at_main() } else { 0 };
+        self.countable.items_at(location) + without_shelves
+    }
+
     pub(crate) fn stocked(&self) -> &Stocked {
         &self.stocked
     }
@@ -221,7 +239,7 @@ impl Catalog {
         if before.is_none() {
             self.id_runs.update(&self.items, id);
         }
-        self.stocked.update(before.as_deref(), Some(&item));
+        self.follow_stock(id, before.as_deref(), Some(&item));
         let is_listed_as = |before: &Item| {
             (before.price_cents, &before.title, &before.topic, &before.sku)
                 == (item.price_cents, &item.title, &item.topic, &item.sku)
@@ -261,11 +279,21 @@ impl Catalog {
         before
     }
 
+    /// Updates the lists that depend on the units of an item.
+    fn follow_stock(&mut self, id: ItemId, before: Option<&Item>, after: Option<&Item>) {
+        self.stocked.update(before, after);
+        let is_tracked = |item: &&Item| !item.is_untracked;
+        self.countable.update(before.filter(is_tracked), after.filter(is_tracked));
+        let [before, after] = [before, after].map(|item| item.map(Marks::of).unwrap_or_default());
+        self.watched.update(id, before, after);
+    }
+
     /// Changes only the unit counters, version and times of an existing item.
     pub(crate) fn update_counts(&mut self, id: ItemId, change: impl FnOnce(&mut Item)) {
         self.items.update(id, |item, hash| {
-            let was_sold_out = item.is_sold_out();
+            let (was_sold_out, marks) = (item.is_sold_out(), Marks::of(item));
             let hash = item.change_counters(hash, change);
+            self.watched.update(id, marks, Marks::of(item));
             match (was_sold_out, item.is_sold_out()) {
                 (false, true) => self.sold_out.insert(id),
                 (true, false) => self.sold_out.remove(&id),
@@ -289,7 +317,7 @@ impl Catalog {
         self.remove_names(&before);
         self.changed_items.push(id);
         self.sold_out.remove(&id);
-        self.stocked.update(Some(&before), None);
+        self.follow_stock(id, Some(&before), None);
         if let Some(prices) = self.prices.remove(&id) {
             self.prices_sum -= prices.hash(id);
         }
@@ -303,8 +331,11 @@ impl Catalog {
         for other in Vec::from_iter(named.filter(|id| *id != item.id)) {
             self.sharing.extend([item.id, other]);
         }
-        let lines = item.expected_lines().iter();
-        self.expected.extend(lines.map(|line| (Arc::clone(&line.reference), item.id)));
+        for line in item.expected_lines() {
+            let key = (Arc::clone(&line.reference), item.id);
+            self.incoming.extend((line.incoming() > 0).then(|| key.clone()));
+            self.expected.insert(key);
+        }
     }
 
     fn remove_names(&mut self, item: &Item) {
@@ -312,7 +343,9 @@ impl Catalog {
             self.names.remove(&(hash, item.id));
         }
         for line in item.expected_lines() {
-            self.expected.remove(&(Arc::clone(&line.reference), item.id));
+            let key = (Arc::clone(&line.reference), item.id);
+            self.incoming.remove(&key);
+            self.expected.remove(&key);
         }
     }
 
@@ -395,10 +428,14 @@ impl Catalog {
         findings.expect(self.id_runs == IdRuns::of(&self.items), || {
             "the runs of item numbers do not match the items".to_owned()
         });
-        let mut stocked = Stocked::default();
-        self.items.values().for_each(|item| stocked.update(None, Some(item)));
-        findings.expect(stocked == self.stocked, || {
-            "the numbers of items by location do not match the items".to_owned()
+        let mut again = Self::default();
+        self.items.values().for_each(|item| again.follow_stock(item.id, None, Some(item)));
+        findings
+            .expect((&again.stocked, &again.countable) == (&self.stocked, &self.countable), || {
+                "the numbers of items by location do not match the items".to_owned()
+            });
+        findings.expect(again.watched == self.watched, || {
+            "the lists of items to reorder or to count do not match the items".to_owned()
         });
         findings.into_check("topics and sold-out items", format!("{} topics", self.topics.len()))
     }
@@ -428,7 +465,8 @@ impl Catalog {
                 });
             }
         }
-        findings.expect((&self.names, &self.expected) == (&again.names, &again.expected), || {
+        let has_deliveries = (&self.expected, &self.incoming) == (&again.expected, &again.incoming);
+        findings.expect(self.names == again.names && has_deliveries, || {
             "the codes, former SKUs or expected deliveries do not match the items".to_owned()
         });
         findings.into_check("SKUs: unique", format!("{count} items"))

@@ -30,6 +30,7 @@ mod table;
 mod text_map;
 mod unknown_sales;
 mod walk;
+mod watched;
 
 use std::sync::{Arc, Weak};
 
@@ -43,6 +44,7 @@ pub use self::{
     check::Check,
     item_names::ItemName,
     orders::{OrderLocation, RECENT_ORDERS},
+    watched::Watch,
 };
 pub use crate::packed::Packed;
 use crate::{

@@ -5,6 +5,7 @@ mod archive;
 mod backorders;
 mod batches;
 mod bound;
+mod branch_history;
 mod carts;
 mod changes;
 mod channel_orders;

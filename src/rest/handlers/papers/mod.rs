@@ -12,7 +12,7 @@ use pygmy_storage::{model::StockReason, query::View};
 
 use self::paper::Papers;
 use crate::{
-    blocking::scan,
+    blocking::read_blocking,
     extract::{self, Params},
     facts::check_place,
     handlers::locations::Located,
@@ -125,16 +125,20 @@ async fn list(
             (Some(reference), _) => page.papers.extend(papers.with_lines(&reference)?),
             (None, Some(after)) => page = open(&papers, &after, limit)?,
             (None, None) => {
-                let next = view.paper_references(reason, (below, limit), &mut |text, index| {
-                    let paper = papers.summary(text)?.filter(|(_, newest)| *newest == index);
-                    Ok(paper.map(|(paper, _)| page.papers.push(paper)).is_some())
-                })?;
+                let next = view.paper_references(
+                    (reason, papers.location),
+                    (below, limit),
+                    &mut |text, index| {
+                        let paper = papers.summary(text)?.filter(|(_, newest)| *newest == index);
+                        Ok(paper.map(|(paper, _)| page.papers.push(paper)).is_some())
+                    },
+                )?;
                 page.next_cursor = extract::cursor(BOOKED, next);
             }
         }
         Ok(page)
     };
-    Ok(reply.json(&scan(read).await?))
+    Ok(reply.json(&read_blocking(read).await?))
 }
 
 /// The expected deliveries or the open counts, sorted by reference.
@@ -157,15 +161,11 @@ fn open(
 
 fn open_references<'a>(view: &'a View, reason: StockReason, after: &str) -> BTreeSet<&'a str> {
     let state = &view.state;
-    let is_short = |reference: &&str| {
-        let mut lines = state.items_expecting(reference).flat_map(|item| item.expected_lines());
-        lines.any(|line| *line.reference == **reference && line.incoming() > 0)
-    };
     match reason {
         StockReason::Received => {
             let all =
-                std::iter::successors(state.expected_after(after), |it| state.expected_after(it));
-            all.map(|reference| &**reference).filter(is_short).collect()
+                std::iter::successors(state.incoming_after(after), |it| state.incoming_after(it));
+            all.map(|reference| &**reference).collect()
         }
         StockReason::Count => {
             view.count_parts().map(|part| &*part.reference).filter(|it| *it > after).collect()

@@ -25,7 +25,7 @@ struct Sums {
     /// The booked and the expected units.
     lines: BTreeMap<Route, (u64, u64)>,
     times: BTreeSet<LogTimeMs>,
-    /// The log index of its newest row, at any location.
+    /// The log index of its newest row at the location.
     newest: LogIndex,
     exists: bool,
 }
@@ -114,7 +114,9 @@ impl Papers<'_> {
     fn add_movements(&self, reference: &str, sums: &mut Sums) -> Result<()> {
         let mut booked = BookedPaper::default();
         self.view.paper_rows((self.reason, reference), &mut |row| {
-            sums.newest = row.index;
+            if self.is_here(row.source.shelf()) {
+                sums.newest = row.index;
+            }
             if self.is_here(row.source.shelf())
                 || row.other_location.iter().any(|it| self.is_here(it))
             {
@@ -172,8 +174,8 @@ impl Papers<'_> {
             }
         }
         self.view.paper_rows((StockReason::Count, reference), &mut |row| {
-            *newest = row.index;
             if self.is_here(row.source.shelf()) {
+                *newest = row.index;
                 let route = (row.item, row.source.shelf().clone(), None);
                 lines.insert(route, (row.counted.unwrap_or(0), 0));
                 times.insert(row.source.time(row.at_ms));

@@ -191,11 +191,13 @@ fn list_uncounted(after: &View, sheet: &mut Resolved, results: &[Shelved]) -> Re
         if let Some(reference) = &request.reference {
             counted.extend(after.counted_under(reference, location)?.lines.into_keys());
         }
-        for item in after.uncounted(location, LogTimeMs::MAX).filter(|it| !counted.contains(it)) {
-            count += 1;
-            let item = after.item(item).filter(|_| report.uncounted.len() < UNCOUNTED_MAX);
-            report.uncounted.extend(item.map(|item| name(item).1));
-        }
+        let here = after.uncounted_beside(location, &counted);
+        count += here;
+        let room = UNCOUNTED_MAX - report.uncounted.len();
+        let named = usize::try_from(here).map_or(room, |here| here.min(room));
+        let items = after.uncounted(location, LogTimeMs::MAX).filter(|it| !counted.contains(it));
+        let items = items.take(named).filter_map(|id| after.item(id));
+        report.uncounted.extend(items.map(|item| name(item).1));
     }
     report.uncounted_count = Some(count);
     Ok(())

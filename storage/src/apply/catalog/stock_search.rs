@@ -14,7 +14,7 @@ use crate::{
         Order, PAPER_LINES_MAX, RECENT_MS, StockChange, StockReason, StockSearch,
         spelling::{covers, spelling},
     },
-    packed::{CHUNK_ROWS, ChunkIndex, History, Summaries, chunks_before},
+    packed::{CHUNK_ROWS, ChunkIndex, History, Summaries, Summary, chunks_before},
     state::State,
 };
 
@@ -147,10 +147,27 @@ impl<'a> Question<'a> {
             (None, _) => summaries.len() as u64,
         };
         let (index, first) = (history.map(History::index), search.ledger);
-        let whole = index.map_or(0, |index| first_whole(index.ledger()));
+        let mut whole = index.map_or(0, |index| first_whole(index.ledger()));
         let earlier =
             index.map(|index| self.chunks_in(index, first / CHUNK_ROWS..whole, replay, search));
-        let earlier = earlier.into_iter().flatten().map(|chunk| (chunk, (chunk + 1) * CHUNK_ROWS));
+        let mut earlier = earlier.unwrap_or_default();
+        if let (Some(index), Replay::Backward, None) = (index, replay, &self.delivery)
+            && self.count_ms.is_some()
+        {
+            // Of the chunks since a count, only those with its shelves or its reference matter.
+            let summaries = index.ledger();
+            let later = whole..summaries.len() as u64;
+            earlier.append(&mut self.chunks_in(index, later.clone(), replay, search));
+            let has_shelf = |summary: &Arc<Summary>| {
+                search.shelves.keys().any(|(item, place)| summary.may_have_shelf(*item, place))
+            };
+            let of_shelves = (0..)
+                .zip(&summaries)
+                .filter(|(chunk, summary)| later.contains(chunk) && has_shelf(summary));
+            earlier.extend(of_shelves.map(|(chunk, _)| chunk));
+            whole = later.end;
+        }
+        let earlier = earlier.into_iter().map(|chunk| (chunk, (chunk + 1) * CHUNK_ROWS));
         for (chunk, end) in earlier.chain([(whole, u64::MAX)]) {
             let rows = first.max(chunk * CHUNK_ROWS)..end;
             state.walk_ledger(history, (rows, &|_| true), &mut |row| {
@@ -158,7 +175,7 @@ impl<'a> Question<'a> {
                 Ok(())
             })?;
         }
-        if let Some(count_ms) = self.count_ms {
+        if let Some(count_ms) = self.count_ms.filter(|_| search.has_main()) {
             let whole = index.map_or(0, |index| first_whole(index.orders()));
             let rows = search.orders.max(whole * CHUNK_ROWS)..u64::MAX;
             state.walk_orders(history, (rows, &|_| true), &mut |order| {
@@ -277,6 +294,11 @@ impl Departure {
 }
 
 impl StockSearch {
+    /// Whether it has a shelf from which a [`Departure`] can leave.
+    pub(crate) fn has_main(&self) -> bool {
+        self.shelves.keys().any(|(_, location)| *location == *MAIN)
+    }
+
     /// Adds a row of a similar delivery, of this one on a shelf for which the command has no line,
     /// or of their correction.
     fn add_delivered(&mut self, state: &State, row: &LedgerRow, own: &str, spelling: &str) {

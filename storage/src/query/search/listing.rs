@@ -6,6 +6,7 @@ use super::fold::{QueryWord, compare_title, each_word, query_words, title_key};
 use crate::{
     disk::codec,
     model::{Item, ItemId},
+    state::Watch,
 };
 
 /// The longest text of a query, in bytes of UTF-8.
@@ -191,6 +192,8 @@ pub struct Listing {
     pub available_below: Option<u64>,
     /// The item with this SKU.
     pub sku: Option<String>,
+    /// Items that need a clerk for this reason. It is no part of the fingerprint.
+    pub watch: Option<Watch>,
     /// The sort order.
     pub sort: Sort,
 }
@@ -242,6 +245,7 @@ impl Listing {
             || self.words.is_some()
             || self.in_stock.is_some()
             || self.available_below.is_some()
+            || self.watch.is_some()
     }
 
     /// Whether an item matches all filters except the words.
@@ -256,6 +260,7 @@ impl Listing {
         let available = if item.is_untracked { u64::MAX } else { item.available() };
         self.in_stock.is_none_or(|wanted| (available > 0) == wanted)
             && self.available_below.is_none_or(|units| available < units)
+            && self.watch.is_none_or(|watch| watch.has(item))
     }
 }
 

@@ -9,7 +9,7 @@ use super::{
 use crate::{
     model::{Item, ItemId},
     query::View,
-    state::State,
+    state::{State, Watch},
 };
 
 /// The most candidates that are sorted for a page, as a number and as a share of all items. With
@@ -37,6 +37,8 @@ impl View {
         let query = PageQuery { state, listing, after, limit, search: search.as_ref() };
         let (source, count) = query.smallest_source();
         match (&search, sorted_by) {
+            // The sorted index would have to test every item.
+            (_, Some(_)) if matches!(source, Source::Watched(_)) => query.sorted(source),
             (Some(search), Some(sorted_by)) if count > query.sort_max() => {
                 query.in_order(search, sorted_by)
             }
@@ -58,6 +60,7 @@ enum Source {
     Words,
     /// The items that are sold out or reserved.
     Unavailable,
+    Watched(Watch),
 }
 
 /// The parameters of a page.
@@ -93,7 +96,11 @@ impl<'a> PageQuery<'a> {
             (Source::Unavailable, unavailable),
         ];
         let counted = sources.into_iter().filter_map(|(source, count)| Some((source, count?)));
-        counted.min_by_key(|(_, count)| *count).unwrap_or((Source::All, usize::MAX))
+        let watched = |watch| (Source::Watched(watch), state.catalog.watched().items(watch).len());
+        counted
+            .chain(listing.watch.map(watched))
+            .min_by_key(|(_, count)| *count)
+            .unwrap_or((Source::All, usize::MAX))
     }
 
     /// The items of a source in a range of numbers, in ascending or descending order.
@@ -120,6 +127,10 @@ impl<'a> PageQuery<'a> {
                 ids.sort_unstable();
                 ids.dedup();
                 directed(ids.into_iter().filter_map(|id| state.item(id)), descending)
+            }
+            (Source::Watched(watch), _, _) => {
+                let ids = state.catalog.watched().items(watch).range(range.clone());
+                directed(ids.filter_map(|id| state.item(*id)), descending)
             }
             (Source::Topic, None, _) => Box::new(std::iter::empty()),
             (Source::All | Source::Words, _, _) => directed(

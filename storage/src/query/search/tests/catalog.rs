@@ -226,6 +226,7 @@ impl Store {
                 .random
                 .random_bool(0.1)
                 .then(|| format!("SKU-{}", self.pick(&[0, 3, 9, 200]))),
+            watch: None,
             sort,
         };
         (listing, query)

@@ -1,0 +1,102 @@
+//! The reads of one branch must not need the history of the others.
+
+use std::sync::Arc;
+
+use pygmy_storage::{
+    Error,
+    disk::{Batch, Key, blob},
+    model::{BookStock, Booking, Command, Outcome, SourceFilter, StockChange, StockReason},
+    packed::{CHUNK_ROWS, read_for},
+    query::View,
+    state::RECENT_ORDERS,
+};
+
+use super::{
+    Machine, at,
+    channel_orders::put_with_sku,
+    locations::{receipt, set, sheet, shelf},
+    stock_policy,
+};
+
+fn count(location: &str, units: u64, reference: &str) -> BookStock {
+    let mut count = sheet(1, location, StockChange::Set(units), Booking::Units);
+    count.reference = Some(reference.to_owned());
+    count
+}
+
+/// Town counts 7 lamps at 1,000 ms, and sells 1 at the end. In between, only port sells and counts
+/// lamps. A read of the chunks in the middle fails.
+fn store_without_port() -> Machine {
+    let mut m = Machine::latest();
+    for command in [stock_policy(true), put_with_sku(1, 0), set("town", true), set("port", true)] {
+        m.run(command);
+    }
+    m.run(Command::BookStock(count("town", 7, "town's")));
+    for number in 0..4 * CHUNK_ROWS + RECENT_ORDERS {
+        if number.is_multiple_of(100) {
+            m.apply(&at(2000, Command::BookStock(count("port", 500, &format!("port's {number}")))));
+        }
+        m.apply(&at(2000, Command::PlaceOrder(receipt(1, "port", 1))));
+    }
+    m.apply(&at(3000, Command::PlaceOrder(receipt(1, "town", 1))));
+    let m = m.restarted();
+    let (engine, mut batch) = (m.history.engine(), Batch::default());
+    for key in (1..4).flat_map(|chunk| [Key::Orders(chunk), Key::Ledger(chunk)]) {
+        blob::delete(&**engine, &mut batch, key).unwrap();
+    }
+    engine.write(batch).unwrap();
+    m
+}
+
+fn papers(view: &View, reason: StockReason, location: Option<&str>) -> Result<Vec<String>, Error> {
+    let mut found = Vec::new();
+    view.paper_references((reason, location), (u64::MAX, 99), &mut |reference, _| {
+        found.push(reference.to_string());
+        Ok(true)
+    })?;
+    Ok(found)
+}
+
+#[test]
+fn papers_read_only_their_kind_and_location() {
+    let view = store_without_port().view();
+    assert_eq!(papers(&view, StockReason::Count, Some("town")).unwrap(), ["town's"]);
+    assert!(papers(&view, StockReason::Transfer, None).unwrap().is_empty());
+    assert!(papers(&view, StockReason::Count, Some("port")).is_err());
+}
+
+#[test]
+fn old_count_reads_no_later_rows() {
+    let rows = store_without_port().view().count_differences("town's").unwrap();
+    assert!(rows.iter().map(|row| row.delta).eq([7]));
+}
+
+#[test]
+fn late_count_reads_only_its_shelves() {
+    let mut m = store_without_port();
+    let mut late = count("town", 4, "late");
+    late.fact.happened_ms = Some(1500);
+    let mut command = Command::BookStock(late);
+    m.view().search_reference(&mut command).unwrap();
+    let outcome = m.apply(&at(3000, command)).outcome;
+    assert!(!matches!(outcome, Outcome::Rejected(_)), "{outcome:?}");
+    assert_eq!(shelf(&m, 1, "town"), 3);
+}
+
+#[test]
+fn ledger_of_shelf_reads_only_its_rows() {
+    let m = store_without_port();
+    let in_town = SourceFilter { location: Some("town".into()), ..SourceFilter::default() };
+    let page = m.view().ledger((1, &in_town), None, 9).unwrap();
+    assert!(page.rows.iter().map(|row| row.delta).eq([-1, 7]));
+}
+
+#[test]
+fn read_ends_with_its_request() {
+    let (view, request) = (store_without_port().view(), Arc::new(()));
+    let own = Arc::downgrade(&request);
+    assert!(read_for(own.clone(), || view.order(1)).is_ok());
+    drop(request);
+    assert!(matches!(read_for(own, || view.order(1)), Err(Error::Abandoned)));
+    assert!(view.order(1).is_ok());
+}
