@@ -99,6 +99,7 @@ const STEPS = [
   sheets.writeOffBeforeRetryIsNamed,
   forms.unclearRefundIsEntered,
   sales.channelIsReportedAndFiltered,
+  sales.saleReloadsNoPapers,
   items.reorderPointShowsLowStock,
   locations.onePlaceHasNoChoice,
   locations.goodsAreMoved,

@@ -80,7 +80,7 @@ export function catalog(context, render, furtherFilter) {
     if (item && text === target.value) location.hash = `/items/${item.id}`;
   }
 
-  const restart = listing(context, PAGE_ITEMS, async (wanted, more, signal) => {
+  const restart = listing(context, PAGE_ITEMS, { kinds: "item" }, async (wanted, more, signal) => {
     const [{ rows, hasMore }, { topics }, currency] = await Promise.all([
       findSorted(parametersOf(valuesOf(form)), wanted, signal),
       get("/v1/topics", {}, signal),

@@ -89,7 +89,11 @@ export function page(context) {
   const form = filters(() => restart(chosen()), source.fields, noSales);
   const ledgerCard = h("section.card", { hidden: true }, h("h2", "Ledger"), form, movements);
 
-  const restart = listing(context, PAGE_ROWS, async (wanted, more, signal) => {
+  // The page also lists the reservations of the item, which can change by themselves.
+  const isShown = (change) =>
+    change.kind === "item" ? String(change.id) === id : change.event === "extended";
+  const changes = { kinds: "item,reservation", isShown };
+  const restart = listing(context, PAGE_ROWS, changes, async (wanted, more, signal) => {
     const item = await find(path, signal);
     ledgerCard.hidden ||= !item;
     if (!item) return patch(view, heading(`Item ${id}`, "This item does not exist."));

@@ -11,16 +11,16 @@ export function setQuery(parameters) {
 }
 
 /**
- * Follows the store with `load`, which gets the number of wanted rows, the button for more rows,
- * and a signal. Returns a function that starts over with other filters.
+ * Follows the `changes` of the store with `load`, which gets the number of wanted rows, the button
+ * for more rows, and a signal. Returns a function that starts over with other filters.
  */
-export function listing({ memory, signal }, pageRows, load) {
+export function listing({ memory, signal }, pageRows, changes, load) {
   memory.rows ??= pageRows;
   const showMore = () => {
     memory.rows += pageRows;
     refresh();
   };
-  const refresh = follow(signal, async (signal) => {
+  const refresh = follow(signal, changes, async (signal) => {
     await load(memory.rows, button("Show more", showMore), signal);
     if (memory.scroll) scrollTo(0, memory.scroll);
     memory.scroll = 0;

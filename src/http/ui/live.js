@@ -11,8 +11,12 @@ const NO_FEED_MS = 2000;
 const RETRY_MS = 500;
 /** Short, because a server that shuts down waits for its requests. */
 const LONG_POLL_MS = 1000;
-/** After this many long polls without a change, a read checks that the store has a quorum. */
-const IDLE_POLLS_MAX = 10;
+/**
+ * After this time, a page reloads without a change. That checks that the store has a quorum, and
+ * shows what the feed lacks, or what it has only behind the changes of a rush.
+ */
+const RELOAD_MS = 10_000;
+const CHANGES_MAX = 200;
 
 /** Shows why the page is not up to date, or with null that it is. */
 export function showConnection(problem) {
@@ -55,19 +59,23 @@ export function poll(page, pauseMs, step) {
 }
 
 /**
- * Like `poll`, but calls `load` after changes of the store. It uses a long poll, because a live
- * feed would deliver each of thousands of changes a second.
+ * Like `poll`, but calls `load` after a change of one of the `kinds` for which `isShown` holds, and
+ * after some time without one. It uses a long poll, because a live feed would deliver each of
+ * thousands of changes a second.
  */
-export function follow(page, load) {
+export function follow(page, { kinds, isShown = () => true }, load) {
   if (isConfined()) return poll(page, NO_FEED_MS, load);
+  const query = { kinds: `${kinds},policy`, limit: CHANGES_MAX, wait_ms: LONG_POLL_MS };
   return poll(page, THROTTLE_MS, async (signal) => {
     // The position is read first, so that no change during `load` is missed.
-    const { next_after: after } = await get("/v1/changes", {}, signal);
+    let { next_after: after } = await get("/v1/changes", {}, signal);
     await load(signal);
     showConnection(null);
-    for (let polls = 0; polls < IDLE_POLLS_MAX; polls++) {
-      const next = await get("/v1/changes", { after, limit: 1, wait_ms: LONG_POLL_MS }, signal);
-      if (next.next_after !== after) break;
+    for (const end = performance.now() + RELOAD_MS; performance.now() < end; ) {
+      const { changes, next_after } = await get("/v1/changes", { ...query, after }, signal);
+      if (changes.some((change) => change.kind === "policy" || isShown(change))) break;
+      if (next_after !== after) await sleep(THROTTLE_MS);
+      after = next_after;
     }
   });
 }

@@ -106,7 +106,8 @@ function render(order) {
 
 export function page({ id, signal }) {
   const view = h("div.stack");
-  follow(signal, async (signal) => {
+  const changes = { kinds: "order", isShown: (change) => String(change.id) === id };
+  follow(signal, changes, async (signal) => {
     const order = await find(`/v1/orders/${id}`, signal);
     if (!order) return patch(view, heading(`Order ${id}`, "This order does not exist."));
     patch(view, render(order));

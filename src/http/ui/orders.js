@@ -106,7 +106,7 @@ export function page(context) {
     return Object.values(values).some(Boolean) ? "No order matches." : "No orders yet.";
   }
 
-  const restart = listing(context, PAGE_ORDERS, async (wanted, more, signal) => {
+  const restart = listing(context, PAGE_ORDERS, { kinds: "order" }, async (wanted, more, signal) => {
     const values = valuesOf(form);
     const parameters = { ...parametersOf(values), ...source.values() };
     const found = await search(values.q.trim(), parameters, wanted, signal);

@@ -22,6 +22,11 @@ const KINDS = {
   counts: { title: "Counts", sheet: "/count", unitsLabel: "Counted" },
   transfers: { title: "Transfers", sheet: "/move", unitsLabel: "Moved" },
 };
+/** No sale changes a paper. */
+const CHANGES = {
+  kinds: "item",
+  isShown: ({ event }) => ["stock_changed", "edited", "deleted"].includes(event),
+};
 const TONES = { booked: "good", undone: "plain" };
 const DISCARD = "Its parts are lost, and the stock stays as it is.";
 const CLOSE = "What has arrived stays, and the rest is no longer incoming.";
@@ -181,7 +186,7 @@ export function page(context) {
   const { id, query } = context;
   const [reference, location] = ["reference", "location"].map((name) => query.get(name));
   const view = h("div.stack");
-  listing(context, PAGE_ROWS, async (wanted, more, signal) => {
+  listing(context, PAGE_ROWS, CHANGES, async (wanted, more, signal) => {
     const read = (filter, most) =>
       list(`/v1/${id}`, "papers", { location, ...filter }, most, signal);
     const [open, booked, canNameOrder] = await Promise.all([

@@ -49,7 +49,8 @@ export function page(context) {
     source.fields,
   );
   const results = h("div.card");
-  const restart = listing(context, PAGE_ROWS, async (wanted, more, signal) => {
+  const changes = { kinds: "reservation" };
+  const restart = listing(context, PAGE_ROWS, changes, async (wanted, more, signal) => {
     form.elements.state.disabled = Boolean(form.elements.reference.value.trim());
     const filter = { ...parametersOf(valuesOf(form)), ...source.values() };
     const path = "/v1/reservations";

@@ -65,3 +65,23 @@ export async function channelIsReportedAndFiltered() {
   }
   await see(page, "thead", "ReferenceHappenedChannel");
 }
+
+/** A reload asks for the position of the feed, with a request that names none. */
+export async function saleReloadsNoPapers() {
+  const item = { title: "Mat", topic: "Mats", sku: "MAT-1", price_cents: 900, stock: 999 };
+  await api("PUT", "/v1/items/40300", item);
+  await open(page, "/deliveries");
+  const isFeed = (message) => new URL(message.url()).pathname === "/v1/changes";
+  const isFollowing = (request) => request.url().includes("after=");
+  // The page also reloads after some time, which can meet one of the sales.
+  await until("the page reads on after a sale", async () => {
+    const waiting = await page.waitForRequest((request) => isFeed(request) && isFollowing(request));
+    const next = page.waitForRequest(isFeed);
+    await api("POST", "/v1/orders", { lines: [{ item: 40300, quantity: 1 }] });
+    const hasSale = (await (await waiting.response())?.text())?.includes('"sold"');
+    return isFollowing(await next) && hasSale;
+  });
+  const lines = [{ sku: "MAT-1", quantity: 6 }];
+  await api("POST", "/v1/deliveries", { reference: "DN-300", lines });
+  await see(page, "tbody tr", "DN-300");
+}
