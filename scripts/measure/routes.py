@@ -18,7 +18,7 @@ import tempfile
 import time
 from collections import defaultdict
 from contextlib import ExitStack, suppress
-from datetime import UTC, datetime, timedelta
+from datetime import datetime, timedelta
 from http.client import HTTPConnection
 from pathlib import Path
 from string import Template
@@ -88,7 +88,12 @@ class Node:
         self.unused = list(range(101, self.newest["id"], 101))
         random.Random(1).shuffle(self.unused)
         self.send("PUT", "/v1/policy/stock", '{"commit_until_shipped": true}')
-        self.send("PUT", "/v1/locations/town", '{"pooled": true}')
+        began = time.monotonic()
+        self.get("/v1/sales?limit=1&by=channel")
+        self.figures["first report after the restore"].append((time.monotonic() - began) * 1e3)
+        self.note_memory("after that report")
+        self.first_item = self.get("/v1/items?limit=1")["items"][0]["id"]
+        self.town_skus = [it["sku"] for it in self.get("/v1/items?location=town")["items"][-50:]]
 
     def start(self, stack: ExitStack) -> None:
         began = time.monotonic()
@@ -127,7 +132,9 @@ class Node:
     def begin_round(self, number: int) -> None:
         """Chooses other old records for each round and purpose, so that no cache has them."""
         self.http.close()
-        self.values = {"n": number, "index": self.index}
+        self.values = {"n": number, "index": self.index, "best_seller": self.first_item}
+        lines = [{"sku": sku, "quantity": 900} for sku in self.town_skus]
+        self.values["town_lines"] = json.dumps(lines)
         for name in "abcdefgh":
             self.values[f"{name}_ordinary"] = self.unused.pop()
             order = self.get(f"/v1/orders/{self.unused.pop() - 1}")
@@ -138,9 +145,8 @@ class Node:
         for order_id in range(1, self.newest["id"], self.newest["id"] // 64):
             self.get(f"/v1/orders/{order_id}")
         end = datetime.fromisoformat(self.newest["placed_at"])
-        times = {"now": datetime.now(UTC), "day": end - timedelta(1), "week": end - timedelta(7)}
-        for name, at in times.items():
-            self.values[name] = at.strftime("%Y-%m-%dT%H:%M:%SZ")
+        for name, days in {"day": 1, "week": 7, "weeks": 20, "month": 30}.items():
+            self.values[name] = (end - timedelta(days)).strftime("%Y-%m-%dT%H:%M:%SZ")
 
     def measure(self, call: Call) -> None:
         name = f"{call.method} {call.path}{call.note}"
@@ -169,6 +175,7 @@ def print_table(small: Node, large: Node) -> None:
     for name in small.figures:
         one, other = (statistics.median(node.figures[name]) for node in (small, large))
         is_marked = name in small.sizes and other > max(one * MARKED_RATIO, one + MARKED_MS)
+        is_marked &= "(scan)" not in name
         sizes = "".join(f"{node.sizes.get(name, ''):>9}" for node in (small, large))
         print(f"{one:9.2f} {other:9.2f} {other / one:7.1f} {' !'[is_marked]}{sizes}  {name}")
 

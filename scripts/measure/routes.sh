@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Fills a store of 300,000 and one of three million orders, and times each everyday call in both.
+# Fills the store of a usual chain and one of ten times the size, and times each call in both.
 #
 # BACKUPS names the directory that keeps the filled stores, and PYGMY_BIN another build to time.
 
@@ -12,9 +12,9 @@ cargo build --release --package pygmy --package pygmy-baselines --bins
 
 fill() {
     "$target/release/pygmy-baselines" --bin "$program" --backups "${BACKUPS:-$target/old-stores}" \
-        --old-orders "$1" fill
+        fill "$1"
 }
 
-small=$(fill 300000)
-large=$(fill 3000000)
+small=$(fill 1)
+large=$(fill 10)
 exec scripts/measure/routes.py "$program" "$small" "$large"

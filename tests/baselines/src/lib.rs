@@ -35,6 +35,6 @@ pub mod run;
 mod secured_cluster;
 mod system;
 
-pub use channel::old_store;
+pub use channel::chain_store;
 pub use drop_sale::UNITS as DROP_UNITS;
 pub use phase::{ChannelWork, PHASES, Phase, Route, SystemName, Work};

@@ -5,9 +5,8 @@ use std::{path::PathBuf, process::ExitCode, time::Duration};
 use anyhow::{Result, bail};
 use clap::Parser;
 use pygmy_baselines::{
-    DROP_UNITS, PHASES, SystemName, cost,
+    DROP_UNITS, PHASES, SystemName, chain_store, cost,
     document::{self, Part},
-    old_store,
     results::Results,
     run::{EarlierBuild, RunSpec, measure},
 };
@@ -96,8 +95,11 @@ struct Cli {
 #[derive(Debug, clap::Subcommand)]
 enum Command {
     Cost(cost::Options),
-    /// Write the backup of the old store into --backups, and print its path
-    Fill,
+    /// Write the backup of a chain's year into --backups, and print its path
+    Fill {
+        /// The size of the chain, as a multiple of the usual one
+        regions: u32,
+    },
 }
 
 fn phase(text: &str) -> Result<String, String> {
@@ -142,9 +144,9 @@ async fn act(cli: Cli) -> Result<()> {
     if let Some(Command::Cost(options)) = &cli.command {
         return cost::run(&cli.bin, options).await;
     }
-    if let Some(Command::Fill) = &cli.command {
+    if let Some(Command::Fill { regions }) = &cli.command {
         let Some(directory) = &cli.backups else { bail!("fill needs --backups DIR before it") };
-        let file = old_store::backup(&cli.bin, directory, cli.items, cli.old_orders).await?;
+        let file = chain_store::backup(&cli.bin, directory, *regions).await?;
         println!("{}", file.display());
         return Ok(());
     }
