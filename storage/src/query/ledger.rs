@@ -129,7 +129,7 @@ impl View {
             |number| self.order_chunk(number),
             criteria.clone(),
             ScanOrder::NewestFirst,
-            0..before.orders,
+            0..if selection.has_orders() { before.orders } else { 0 },
         ));
         let may_match = |summary: &Summary| selection.may_have(item, summary);
         let mut changes = Head::new(HistoryScan::new(
@@ -209,8 +209,11 @@ impl View {
         );
         sales.skip_until(&self.history.index().orders(), period_ms.start)?;
         changes.skip_until(&self.history.index().ledger(), period_ms.start)?;
-        let (mut rows, last_sale) = (Vec::new(), sales.next.saturating_add(limit as u64));
         let (selection, mut read) = (Selection::of(self, filter), 0);
+        if !selection.has_orders() {
+            sales.next = self.state.order_count();
+        }
+        let (mut rows, last_sale) = (Vec::new(), sales.next.saturating_add(limit as u64));
         while read < limit && sales.next < last_sale {
             let sale = sales.peek()?.filter(|order| order.placed_ms < period_ms.end);
             let change = changes.peek()?.filter(|row| row.at_ms < period_ms.end);

@@ -32,6 +32,11 @@ impl<'a> Selection<'a> {
         Self { has_sales: false, ..self }
     }
 
+    /// Whether an order's record can be one of its rows. A branch has its sales in the ledger.
+    pub(super) fn has_orders(&self) -> bool {
+        self.location.is_none_or(|name| name == &**MAIN)
+    }
+
     /// Whether a chunk of the ledger may have a selected row of an item.
     pub(super) fn may_have(&self, item: ItemId, summary: &Summary) -> bool {
         let needs_rare_row = !self.has_sales && self.location != Some(&**MAIN);

@@ -38,22 +38,22 @@ impl View {
             let shelves = item.used_shelves().filter(|shelf| is_wanted(&shelf.location));
             all.extend(shelves.map(|shelf| ((item.id, false, shelf.location), shelf.units)));
         }
-        self.moves_since(ms, &mut |one| {
-            if is_wanted(one.location) {
-                let shelf = (one.item, one.is_deleted, Arc::clone(one.location));
-                *all.entry(shelf).or_default() -= one.units;
-            }
+        self.moves_since(ms, location, &mut |one| {
+            let shelf = (one.item, one.is_deleted, Arc::clone(one.location));
+            *all.entry(shelf).or_default() -= one.units;
         })?;
         all.retain(|_, units| *units != 0);
         Ok(all)
     }
 
-    /// Visits what has happened at a time or later, in no particular sequence.
+    /// Visits what has happened at a time or later, at all locations or at one, in any sequence.
     pub(super) fn moves_since(
         &self,
         since_ms: LogTimeMs,
+        location: Option<&str>,
         visit: &mut dyn FnMut(ShelfMove<'_>),
     ) -> Result<()> {
+        let is_wanted = |name: &str| location.is_none_or(|wanted| wanted == name);
         let (state, history, index) = (&self.state, Some(&*self.history), self.history.index());
         // A deleted item no longer tells since when it had shelves, but its rows do.
         let mut with_rows = BTreeSet::new();
@@ -65,12 +65,15 @@ impl View {
                 with_rows.insert((item, row.index));
             }
             let units = row.moved_units(state.stock_policy().commits).into();
-            if at_ms >= since_ms && units != 0 {
+            if at_ms >= since_ms && units != 0 && is_wanted(row.source.shelf()) {
                 let (location, is_count) = (row.source.shelf(), row.is_count());
                 visit(ShelfMove { item, is_deleted, location, at_ms, units, is_count });
             }
             Ok(())
         })?;
+        if !is_wanted(&MAIN) {
+            return Ok(());
+        }
         let mut depart = |Departure { item, sold_index, index, at_ms, units }| {
             let current = state.item_since(item, sold_index);
             let has_row =

@@ -146,8 +146,8 @@ impl View {
         start_ms: LogTimeMs,
     ) -> Result<BTreeSet<ItemId>> {
         let mut moved: BTreeMap<ItemId, i128> = BTreeMap::new();
-        self.moves_since(start_ms, &mut |one| {
-            if !one.is_deleted && **one.location == *location {
+        self.moves_since(start_ms, Some(location), &mut |one| {
+            if !one.is_deleted {
                 *moved.entry(one.item).or_default() += one.units;
             }
         })?;
@@ -170,12 +170,11 @@ impl View {
     ) -> Result<()> {
         let Stocktake { lines, recount, .. } = count;
         if !missing.is_empty() || lines.values().any(|line| line.first_ms < line.last_ms) {
-            self.moves_since(start_ms, &mut |one| {
+            self.moves_since(start_ms, Some(location), &mut |one| {
                 let is_between =
                     |line: &Counted| (line.first_ms..line.last_ms).contains(&one.at_ms);
                 if !one.is_deleted
                     && !one.is_count
-                    && **one.location == *location
                     && lines.get(&one.item).map_or(missing.contains(&one.item), is_between)
                 {
                     recount.insert(one.item);
