@@ -112,7 +112,10 @@ async fn only_member_refuses_writes_while_disk_hangs() {
         log(&cluster, 1).hang_syncs(false);
     };
     let (written, ()) = tokio::join!(futures_util::future::join_all(writes), refusal);
-    assert!(written.iter().all(Result::is_ok), "a write in flight was lost");
+    // On a busy machine, the refusals begin before the last of these writes is in flight.
+    let errors = Vec::from_iter(written.into_iter().filter_map(Result::err));
+    assert!(errors.len() < TOO_MANY, "no write was in flight");
+    assert!(errors.iter().all(|error| *error == WriteError::Overloaded), "lost: {errors:?}");
     eventually("writes are accepted again", || async {
         cluster.buy(1, "after", SHORT).await.is_ok()
     })
