@@ -14,6 +14,8 @@ pub mod chart;
 mod checkout;
 pub mod cost;
 mod cpu_time;
+#[cfg(feature = "baselines")]
+mod credentials;
 pub mod document;
 mod drop_sale;
 mod earlier_build;

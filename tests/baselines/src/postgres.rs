@@ -22,10 +22,10 @@ use pygmy_harness::ports::free_ports;
 use rustix::process::Signal;
 use tokio::task::AbortHandle;
 use tokio_postgres::{Client, Config, NoTls, Statement, config::SslMode};
-use tokio_rustls::TlsConnector;
 
 pub(crate) use self::channel::PostgresChannel;
 use crate::{
+    credentials::{CERTIFICATE, Credentials, KEY, write_private},
     phase::Instance,
     process::{self, Process, User, is_root},
 };
@@ -70,6 +70,9 @@ full_page_writes = on
 synchronous_commit = on
 ";
 
+/// Refuses connections without TLS or without the password, also those of the standbys.
+const ACCESS: &str = "hostssl all,replication all 127.0.0.1/32 scram-sha-256\n";
+
 /// A running primary with its standbys.
 pub(crate) struct Postgres {
     primary: Process,
@@ -106,17 +109,26 @@ impl Postgres {
 
         let home = directory.join("primary");
         let path = home.display().to_string();
-        // `trust` needs no passwords, and the servers listen only on loopback. The locale C avoids
-        // the cost of collation.
+        // Single operations need no password, as with the other stores. The locale C avoids the
+        // cost of collation.
         let init = ["-D", &path, "-U", ROLE, "-A", "trust", "-E", "UTF8", "--locale=C", "-N"];
-        run("initdb", &init).await?;
-        append(&home.join("postgresql.conf"), SETTINGS)?;
-        let (mut tls, mut ssl) = (None, String::new());
-        if instance != Instance::Operations {
-            append(&home.join("postgresql.conf"), checkout::SETTINGS)?;
-            tls = Some(tls::set_up(&home, user)?);
-            ssl = format!(" sslmode=verify-ca sslrootcert={path}/{}", tls::CERTIFICATE);
+        let (mut credentials, mut login) = (None, String::new());
+        if instance == Instance::Operations {
+            run("initdb", &init).await?;
+        } else {
+            let password = &credentials.insert(Credentials::create(directory, user)?).password;
+            let file = directory.join("password");
+            write_private(&file, password, user)?;
+            run("initdb", &[&init[..], &["--pwfile", &file.display().to_string()]].concat())
+                .await?;
+            write_private(&home.join("pg_hba.conf"), ACCESS, user)?;
+            let [certificate, key] = [CERTIFICATE, KEY].map(|name| directory.join(name));
+            let (certificate, key) = (certificate.display(), key.display());
+            let files = format!("ssl_cert_file = '{certificate}'\nssl_key_file = '{key}'\n");
+            append(&home.join("postgresql.conf"), &(files + checkout::SETTINGS))?;
+            login = format!(" sslmode=verify-ca sslrootcert={certificate} password={password}");
         }
+        append(&home.join("postgresql.conf"), SETTINGS)?;
         let start = |name: &str, home: &Path, port: u16| {
             let args = ["-D".into(), home.display().to_string(), "-p".into(), port.to_string()];
             let log = directory.join(format!("{name}.log"));
@@ -129,7 +141,7 @@ impl Postgres {
             )
         };
         let mut primary = start("primary", &home, ports[0])?;
-        let admin = await_connection(ports[0], tls.as_ref(), &mut primary).await?;
+        let admin = await_connection(ports[0], credentials.as_ref(), &mut primary).await?;
         match instance {
             Instance::Operations => admin.client.batch_execute(SCHEMA).await?,
             Instance::Checkouts => admin.client.batch_execute(checkout::SCHEMA).await?,
@@ -145,7 +157,7 @@ impl Postgres {
             let home = directory.join(&name);
             let path = home.display().to_string();
             let source = format!(
-                "host=127.0.0.1 port={} user={ROLE} application_name={name}{ssl}",
+                "host=127.0.0.1 port={} user={ROLE} application_name={name}{login}",
                 ports[0]
             );
             let copy = ["-d", &source, "-D", &path, "-R", "-X", "stream", "-c", "fast", "-N"];
@@ -157,7 +169,7 @@ impl Postgres {
             standbys.push(start(&name, &home, *port)?);
         }
         for (standby, port) in standbys.iter_mut().zip(&ports[1..]) {
-            await_connection(*port, tls.as_ref(), standby).await?;
+            await_connection(*port, credentials.as_ref(), standby).await?;
         }
         let names: Vec<_> = (1..=STANDBYS).map(|number| format!("standby{number}")).collect();
         let any = format!("ANY 1 ({})", names.join(", "));
@@ -168,7 +180,7 @@ impl Postgres {
         admin.client.batch_execute("SELECT pg_reload_conf()").await?;
         await_quorum(&admin.client).await?;
         let (run, sessions) = (rand::random(), Cell::new(0));
-        let target = PostgresTarget { ports, tls, timeout, run, sessions };
+        let target = PostgresTarget { ports, credentials, timeout, run, sessions };
         Ok(Self { primary, standbys, items, version, target })
     }
 
@@ -230,10 +242,12 @@ fn append(file: &Path, text: &str) -> Result<()> {
 
 async fn await_connection(
     port: u16,
-    tls: Option<&TlsConnector>,
+    credentials: Option<&Credentials>,
     process: &mut Process,
 ) -> Result<Connection> {
-    process.until("accepts connections", async |_| Connection::open(port, tls).await.ok()).await
+    process
+        .until("accepts connections", async |_| Connection::open(port, credentials).await.ok())
+        .await
 }
 
 /// Waits until the standbys are part of the quorum for commits.
@@ -264,13 +278,16 @@ impl Drop for Connection {
 }
 
 impl Connection {
-    async fn open(port: u16, tls: Option<&TlsConnector>) -> Result<Self> {
+    async fn open(port: u16, credentials: Option<&Credentials>) -> Result<Self> {
         let mut config = Config::new();
         // A stream with TLS is established before the client gets it.
         config.host("127.0.0.1").port(port).user(ROLE).dbname(ROLE).ssl_mode(SslMode::Disable);
-        Ok(match tls {
-            Some(tls) => {
-                Self::driven(config.connect_raw(tls::connect(tls, port).await?, NoTls).await?)
+        Ok(match credentials {
+            Some(credentials) => {
+                let stream = tls::connect(credentials, port).await?;
+                Self::driven(
+                    config.password(&credentials.password).connect_raw(stream, NoTls).await?,
+                )
             }
             None => Self::driven(config.connect(NoTls).await?),
         })
@@ -286,7 +303,7 @@ impl Connection {
 pub(crate) struct PostgresTarget {
     /// The port of the primary, followed by those of the standbys.
     ports: Vec<u16>,
-    tls: Option<TlsConnector>,
+    credentials: Option<Credentials>,
     timeout: Duration,
     run: u64,
     sessions: Cell<u64>,
@@ -300,7 +317,7 @@ impl Target for PostgresTarget {
         PostgresSession {
             primary: self.ports[0],
             standby: self.ports[1 + client as usize % STANDBYS],
-            tls: self.tls.clone(),
+            credentials: self.credentials.clone(),
             open: None,
             timeout: self.timeout,
             key_prefix: format!("bench-{:016x}-{}", self.run, self.sessions.get()),
@@ -312,7 +329,7 @@ impl Target for PostgresTarget {
 pub(crate) struct PostgresSession {
     primary: u16,
     standby: u16,
-    tls: Option<TlsConnector>,
+    credentials: Option<Credentials>,
     open: Option<(Kind, Connection, Statement)>,
     timeout: Duration,
     /// The prefix of its idempotency keys.
@@ -345,7 +362,8 @@ impl PostgresSession {
                     ));
                 }
             };
-            let connection = Connection::open(port, self.tls.as_ref()).await.map_err(fault)?;
+            let connection =
+                Connection::open(port, self.credentials.as_ref()).await.map_err(fault)?;
             let statement = connection.client.prepare(text).await.map_err(fault)?;
             self.open = Some((kind, connection, statement));
         }

@@ -102,7 +102,8 @@ impl ChannelSession {
         let (Connection { client, .. }, [hold, report]) = match &mut self.open {
             Some(open) => open,
             closed => {
-                let made = Connection::open(self.plain.primary, self.plain.tls.as_ref()).await?;
+                let made =
+                    Connection::open(self.plain.primary, self.plain.credentials.as_ref()).await?;
                 let both =
                     tokio::try_join!(made.client.prepare(HOLD), made.client.prepare(REPORT))?;
                 closed.insert((made, both.into()))

@@ -52,8 +52,8 @@ impl Target for Postgres {
 impl Postgres {
     /// `query` returns the orders, and the shipped, promised and committed units.
     pub(super) async fn read_books(&self, query: &str) -> Result<Books> {
-        let PostgresSession { primary, tls, .. } = self.target.session(0);
-        let admin = Connection::open(primary, tls.as_ref()).await?;
+        let PostgresSession { primary, credentials, .. } = self.target.session(0);
+        let admin = Connection::open(primary, credentials.as_ref()).await?;
         // Autovacuum would take a minute to find the new items.
         admin.client.batch_execute("ANALYZE item").await?;
         let row = admin.client.query_one(query, &[&signed(STOCK)]).await?;
@@ -105,7 +105,8 @@ impl CheckoutSession {
         let (Connection { client, .. }, [read, reserve, confirm, ship]) = match &mut self.open {
             Some(open) => open,
             closed => {
-                let made = Connection::open(self.plain.primary, self.plain.tls.as_ref()).await?;
+                let made =
+                    Connection::open(self.plain.primary, self.plain.credentials.as_ref()).await?;
                 let prepare = |text| made.client.prepare(text);
                 let all = tokio::try_join!(
                     prepare(READ),
