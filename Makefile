@@ -6,7 +6,7 @@ PROFILE ?= cluster
 NODE ?=
 ARGS ?=
 CUTS ?= 20
-BASELINES ?= etcd,postgres
+BASELINES ?= etcd,postgres,valkey
 ROUNDS ?= 5
 SECONDS ?= 5
 OUT ?= target/bench.jsonl
@@ -95,7 +95,7 @@ help:
 	@echo "make instructions-record                record the instruction counts"
 	@echo "make cost [SALE=checkout|channel]       count the work of a whole sale and compare it"
 	@echo "make cost-record                        record those counts"
-	@echo "make bench [BASELINES=etcd,postgres] [ROUNDS=5] [SECONDS=5] [OUT=target/bench.jsonl]"
+	@echo "make bench [BASELINES=etcd,postgres,valkey] [ROUNDS=5] [SECONDS=5] [OUT=FILE]"
 	@echo "    [BEFORE=COMMIT]                     measure Pygmy and other stores; docs/benchmarks.md"
 	@echo "make shop-calls                         time the calls of a web shop in a large store"
 	@echo "make routes                             time each everyday call in a small and a large store"

@@ -2,13 +2,14 @@
 # Measures Pygmy, and other stores beside it on this machine; all options go to `pygmy-baselines`.
 #
 #   scripts/measure/bench.sh --rounds 1 --seconds 2              Pygmy alone
-#   scripts/measure/bench.sh --baselines etcd,postgres --rounds 5    also etcd and PostgreSQL
+#   scripts/measure/bench.sh --baselines etcd,postgres,valkey    also the other stores
 #   scripts/measure/bench.sh --baselines postgres --phases checkout-64    one row
 #   BEFORE=bcdcb34 scripts/measure/bench.sh    also the build of a commit, or the program at a path
 #
 # All servers listen on loopback, store their data in a temporary directory, and stop with this
 # script. As root, it installs missing Debian packages of the other stores; it does not use their
-# system services. A store that is not installed is skipped.
+# system services. With micromamba, any user gets Valkey from conda-forge, in `target/valkey`. A
+# store that is not installed is skipped.
 
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
@@ -32,6 +33,23 @@ install_baseline() {
         say "cannot install $2; see the error above"
 }
 
+# Puts valkey-server into the PATH. Debian has a package since version 13.
+install_valkey() {
+    local prefix
+    prefix=$(realpath --canonicalize-missing "${CARGO_TARGET_DIR:-target}/valkey")
+    PATH=$PATH:$prefix/bin
+    command -v valkey-server >/dev/null && return
+    if command -v micromamba >/dev/null; then
+        say "installing valkey-server from conda-forge into $prefix"
+        micromamba create --yes --quiet --prefix "$prefix" --override-channels \
+            --channel conda-forge valkey-server >&2 && return
+    fi
+    install_baseline valkey valkey-server
+    command -v valkey-server >/dev/null ||
+        say "cannot install Valkey from conda-forge or Debian, so it is skipped;" \
+            "install micromamba, or put a valkey-server with TLS into the PATH"
+}
+
 baselines=
 for ((place = 1; place <= $#; place++)); do
     case ${!place} in
@@ -48,6 +66,7 @@ if [[ -n $baselines ]]; then
     features=(--features pygmy-baselines/baselines)
     [[ ",$baselines," == *,etcd,* ]] && install_baseline etcd etcd-server
     [[ ",$baselines," == *,postgres,* ]] && install_baseline postgres postgresql
+    [[ ",$baselines," == *,valkey,* ]] && install_valkey
 fi
 
 if [[ -f ${BEFORE:-} ]]; then

@@ -7,14 +7,17 @@ use anyhow::{Context, Result};
 
 use crate::{
     figures::grouped,
-    phase::SystemName,
+    peers,
+    phase::{PHASES, SystemName},
     results::{Results, Summary},
 };
 
-const SYSTEMS: [(SystemName, &str); 3] = [
+const SYSTEMS: [(SystemName, &str); 5] = [
     (SystemName::Pygmy, "#2a6f97"),
     (SystemName::Etcd, "#c8963e"),
     (SystemName::Postgres, "#8a8d91"),
+    (SystemName::PostgresUnits, "#55585c"),
+    (SystemName::Valkey, "#a8553a"),
 ];
 
 const WIDTH: f64 = 760.0;
@@ -25,6 +28,11 @@ const BAR_GAP: f64 = 3.0;
 const PANEL_GAP: f64 = 16.0;
 const TOP: f64 = 78.0;
 const BOTTOM: f64 = 14.0;
+/// The line below the bars of a sale, which names the strongest peer.
+const VERDICT_HEIGHT: f64 = 16.0;
+/// The width of an entry of the legend: for its square and gaps, and for each character.
+const LEGEND_GAP: f64 = 44.0;
+const LEGEND_CHARACTER: f64 = 6.5;
 
 /// A chart of one value of each summary.
 struct Chart {
@@ -45,12 +53,10 @@ const OPERATIONS: &[(&str, &str)] = &[
     ("hot-64", "all buy the same item"),
 ];
 
-/// The file of the chart of checkouts.
-pub(crate) const HEADLINE: &str = "bench-checkout.svg";
 /// The file of the chart of both kinds of sale.
 pub(crate) const SALES: &str = "bench-sales.svg";
 
-const CHARTS: [Chart; 5] = [
+const CHARTS: [Chart; 4] = [
     Chart {
         file: "bench-throughput.svg",
         title: "Operations per second, 64 clients",
@@ -76,21 +82,14 @@ const CHARTS: [Chart; 5] = [
         panels: &[("buy-1", "1 client"), ("buy-64", "64 clients"), ("buy-256", "256 clients")],
     },
     Chart {
-        file: HEADLINE,
-        title: "Whole checkouts per second with TLS, 64 clients",
-        subtitle: "longer is better; each panel has its own scale",
-        value: |summary| Some(summary.per_second),
-        format: grouped,
-        panels: &[("checkout-64", "random items"), ("hot-checkout-64", "one item in each cart")],
-    },
-    Chart {
         file: SALES,
-        title: "Sales per second with TLS, 64 clients",
-        subtitle: "longer is better; each panel has its own scale",
+        title: "Sales per second with TLS",
+        subtitle: "64 clients unless stated; longer is better; each panel has its own scale",
         value: |summary| Some(summary.per_second),
         format: grouped,
         panels: &[
             ("checkout-64", "Pygmy's own checkout"),
+            ("hot-checkout-64", "checkout, hot item"),
             ("channel-64", "channel order, new store"),
             ("old-channel-64", "channel order, old store"),
             ("hot-channel-64", "channel order, hot item"),
@@ -124,6 +123,14 @@ pub fn write(
     Ok(written)
 }
 
+/// Compares Pygmy with the strongest peer. `None` unless the phase is a sale with a peer.
+fn verdict(results: &Results, phase: &str) -> Option<String> {
+    let phase = PHASES.iter().find(|one| one.name == phase && one.compares_sales())?;
+    let peer = *peers::ranked(results, phase).first()?;
+    let ratio = results.ratio(phase.name, SystemName::Pygmy.name(), peer.name())?;
+    Some(format!("Pygmy is {ratio:.1}x the strongest peer, {}", peer.title()))
+}
+
 impl Chart {
     /// Draws the chart as SVG. `None` if there are no measurements.
     fn draw(&self, results: &Results) -> Option<String> {
@@ -141,7 +148,12 @@ impl Chart {
             if bars.is_empty() {
                 continue;
             }
-            y = self.panel(&mut body, y, label, &bars) + PANEL_GAP;
+            y = self.panel(&mut body, y, label, &bars);
+            if let Some(verdict) = verdict(results, phase) {
+                y += VERDICT_HEIGHT;
+                body += &format!("<text x=\"{LABEL_WIDTH}\" y=\"{y:.1}\">{verdict}</text>\n");
+            }
+            y += PANEL_GAP;
             for (title, colour, _) in bars {
                 if !shown.contains(&(title, colour)) {
                     shown.push((title, colour));
@@ -160,7 +172,7 @@ impl Chart {
                  <text x=\"{}\" y=\"58\">{title}</text>\n",
                 x + 17.0
             );
-            x += 110.0;
+            x += LEGEND_GAP + LEGEND_CHARACTER * title.len() as f64;
         }
         let (title, subtitle) = (self.title, self.subtitle);
         Some(format!(
@@ -220,5 +232,19 @@ mod tests {
         assert!(svg.contains(">30,000<") && svg.contains(">etcd<"), "{svg}");
         assert!(!svg.contains("PostgreSQL") && !svg.contains("stale"), "{svg}");
         assert!(CHARTS[2].draw(&results).is_none());
+    }
+
+    #[test]
+    fn chart_of_sales_names_strongest_peer() {
+        let results = results(&[
+            (1, "channel-64", "pygmy", 2_000.0),
+            (1, "channel-64", "postgres", 1_000.0),
+            (1, "channel-64", "valkey", 2_500.0),
+            (1, "checkout-64", "pygmy", 2_000.0),
+        ]);
+        let svg = CHARTS.iter().find(|chart| chart.file == SALES).unwrap().draw(&results).unwrap();
+        assert!(svg.contains(">Pygmy is 0.8x the strongest peer, Valkey<"), "{svg}");
+        assert_eq!(svg.matches("strongest").count(), 1, "{svg}");
+        assert!(svg.contains(">PostgreSQL<"), "{svg}");
     }
 }

@@ -36,6 +36,20 @@ pub(crate) struct Counts {
 }
 
 impl Books {
+    /// From the orders, and the shipped, promised and committed units of another store.
+    #[cfg(feature = "baselines")]
+    pub(crate) fn from_sums(sums: [i64; 4]) -> Result<Self> {
+        let [orders, shipped, promised, committed] = sums;
+        let reserved = promised - committed;
+        let counts = [orders, shipped, committed, reserved];
+        ensure!(
+            counts.iter().all(|count| *count >= 0),
+            "a count is negative: the sums are {sums:?}"
+        );
+        let [orders, shipped, committed, reserved] = counts.map(i64::cast_unsigned);
+        Ok(Self { orders, shipped, committed, reserved })
+    }
+
     /// Checks that each of these reports has returned one unit, and has changed nothing else.
     pub(crate) fn check_returns(self, before: Self, counts: Counts) -> Result<()> {
         let returned = before.shipped.checked_sub(self.shipped);

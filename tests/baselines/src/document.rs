@@ -6,7 +6,7 @@ use anyhow::{Context, Result, bail};
 
 use crate::{
     channel::tables,
-    chart::{self, HEADLINE, Picture, SALES},
+    chart::{self, Picture, SALES},
     earlier_build,
     figures::{cells, grouped},
     headline,
@@ -15,14 +15,16 @@ use crate::{
 };
 
 const PYGMY: &str = "pygmy";
+/// Both parts show this phase, because other checkouts are compared with it.
+const PLAIN_CHECKOUT: &str = "checkout-64";
 const OTHERS: [SystemName; 2] = [SystemName::Etcd, SystemName::Postgres];
 
 /// A part of the document, which a run can replace without the other.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Part {
-    /// Channel orders beside the plain checkout.
+    /// Channel orders and checkouts, beside their peers.
     Sales,
-    /// All checkouts, and single operations.
+    /// The other ways to check out, a day of sales, and single operations.
     Operations,
 }
 
@@ -39,7 +41,7 @@ impl Part {
     pub fn phases(self) -> impl Iterator<Item = &'static Phase> {
         PHASES.iter().filter(move |phase| match self {
             Self::Sales => phase.compares_sales(),
-            Self::Operations => !phase.work.is_channel(),
+            Self::Operations => !phase.compares_sales() || phase.name == PLAIN_CHECKOUT,
         })
     }
 
@@ -89,7 +91,8 @@ pub fn printed(results: &Results) -> String {
         PHASES.iter().filter(is_wanted).any(|phase| results.summary(phase.name, PYGMY).is_some())
     };
     let of = |part: Part| part.markdown(results, &[]);
-    match (has(|phase| phase.work.is_channel()), has(|phase| !phase.compares_sales())) {
+    let has_sales = has(|phase| phase.compares_sales() && phase.name != PLAIN_CHECKOUT);
+    match (has_sales, has(|phase| !phase.compares_sales())) {
         (false, _) => of(Part::Operations),
         (true, false) => of(Part::Sales),
         (true, true) => of(Part::Sales) + "\n" + &of(Part::Operations),
@@ -102,6 +105,7 @@ fn sales(results: &Results, pictures: &[Picture]) -> String {
         "## Both kinds of sale\n".to_owned(),
         headline::sales(results),
         pictures.iter().map(link).collect(),
+        headline::weaker_peers(results),
         tables::shares(results),
         tables::resend(results),
         earlier_build::table(results),
@@ -118,16 +122,10 @@ fn link(Picture { file, title }: &Picture) -> String {
 
 /// Checkouts and single operations, with links to these pictures.
 fn markdown(results: &Results, pictures: &[Picture]) -> String {
-    let links = |is_headline: bool| {
-        let shown = pictures.iter().filter(|one| (one.file == HEADLINE) == is_headline);
-        shown.map(link).collect::<Vec<_>>().join("\n")
-    };
+    let links = pictures.iter().map(link).collect::<Vec<_>>().join("\n");
     let sections = [
-        (
-            "A whole checkout",
-            vec![headline::checkouts(results), links(true), headline::sale_day(results)],
-        ),
-        ("Single operations", vec![operations(results), links(false)]),
+        ("A whole checkout", vec![headline::checkouts(results), headline::sale_day(results)]),
+        ("Single operations", vec![operations(results), links]),
         ("Beside an earlier build", vec![earlier_build::table(results)]),
         ("Conditions", vec![conditions(results)]),
     ];
@@ -230,6 +228,13 @@ mod tests {
         let text = printed(&results(&rows));
         assert!(text.contains("| checkout: random") && text.contains("| channel order: old"));
         assert!(!text.contains("## A whole checkout"), "{text}");
+    }
+
+    #[test]
+    fn hot_checkout_is_printed_with_weaker_peers() {
+        let rows = [(PYGMY, 3.0), ("postgres", 1.0), ("postgres-units", 2.0)];
+        let text = printed(&results(&rows.map(|(name, rate)| (1, "hot-checkout-64", name, rate))));
+        assert!(text.contains("| weaker peer |") && text.contains("| 1.5x"), "{text}");
     }
 
     #[test]

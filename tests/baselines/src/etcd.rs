@@ -26,7 +26,10 @@ use self::wire::{
     RangeResponse, RequestOp, StatusRequest, StatusResponse, TxnRequest, TxnResponse, compare,
     request_op, response_op,
 };
-use crate::process::{self, Process};
+use crate::{
+    measured::within,
+    process::{self, Process},
+};
 
 mod wire;
 
@@ -208,9 +211,7 @@ impl Session for EtcdSession {
                 }
             }
         };
-        tokio::time::timeout(timeout, work)
-            .await
-            .unwrap_or_else(|_| Err(Fault::outage("timeout", "no reply in time")))
+        within(timeout, work).await
     }
 }
 

@@ -4,47 +4,72 @@ use serde_json::Value;
 
 use crate::{
     figures::{cells, grouped},
+    peers,
     phase::{PHASES, Phase, SystemName, Work},
     results::{Measurement, Results, median, range},
 };
 
 const PYGMY: &str = SystemName::Pygmy.name();
-const POSTGRES: &str = SystemName::Postgres.name();
+/// The columns after the name of a peer, and the alignments from the name on.
+const PEER_HEAD: &str = "| its rate | p50 ms | p99 ms | CPU µs | Pygmy is |";
+const PEER_RULE: &str = "|---|--:|--:|--:|--:|--:|";
 
-/// The checkouts beside those of PostgreSQL. Empty without measurements.
+/// The checkouts beside their strongest peers. Empty without measurements.
 pub(crate) fn checkouts(results: &Results) -> String {
     let phases = PHASES.iter().filter(|phase| phase.work.sells_carts());
-    beside_postgres(results, "checkouts", phases.map(|phase| (phase, phase.title.to_owned())))
+    beside_strongest(results, "checkouts", phases.map(|phase| (phase, phase.title.to_owned())))
 }
 
-/// Both kinds of sale beside those of PostgreSQL. Empty without measurements.
+/// Both kinds of sale beside their strongest peers. Empty without measurements.
 pub(crate) fn sales(results: &Results) -> String {
     let phases = PHASES.iter().filter(|phase| phase.compares_sales());
-    beside_postgres(results, "orders", phases.map(|phase| (phase, phase.full_title())))
+    beside_strongest(results, "orders", phases.map(|phase| (phase, phase.full_title())))
 }
 
-fn beside_postgres<'a>(
+/// The peers that [`sales`] leaves out. Empty if no phase has a second peer.
+pub(crate) fn weaker_peers(results: &Results) -> String {
+    let mut rows = String::new();
+    for phase in PHASES.iter().filter(|phase| phase.compares_sales()) {
+        for peer in peers::ranked(results, phase).into_iter().skip(1) {
+            rows += &format!("| {} |{}\n", phase.full_title(), peer_cells(results, phase, peer));
+        }
+    }
+    let head = format!("| orders per second | weaker peer {PEER_HEAD}\n|---{PEER_RULE}\n");
+    if rows.is_empty() { rows } else { head + &rows }
+}
+
+fn beside_strongest<'a>(
     results: &Results,
     unit: &str,
     phases: impl Iterator<Item = (&'a Phase, String)>,
 ) -> String {
     let mut rows = String::new();
-    for (phase, title) in phases {
-        let of = |system: &str| {
-            let summary = results.summary(phase.name, system);
-            let cpu = summary.and_then(|summary| summary.server_cpu_us);
-            let cpu = cpu.map_or(" |".into(), |micros| format!(" {} |", grouped(micros)));
-            cells(summary, system == PYGMY) + &cpu
+    for (phase, title) in phases.filter(|(phase, _)| results.summary(phase.name, PYGMY).is_some()) {
+        let peer = match peers::ranked(results, phase).first() {
+            Some(peer) => peer_cells(results, phase, *peer),
+            None => " |".repeat(PEER_RULE.matches('|').count() - 1),
         };
-        if results.summary(phase.name, PYGMY).is_some() {
-            let ratio = spread(results.ratios(phase.name, PYGMY, POSTGRES));
-            let ratio = if ratio.is_empty() { ratio } else { format!(" {ratio}") };
-            rows += &format!("| {title} |{}{}{ratio} |\n", of(PYGMY), of(POSTGRES));
-        }
+        rows += &format!("| {title} |{}{peer}\n", system_cells(results, phase, PYGMY));
     }
-    let head = "per second | Pygmy | p50 ms | p99 ms | CPU µs | PostgreSQL | p50 ms | \
-                p99 ms | CPU µs | Pygmy is |\n|---|--:|--:|--:|--:|--:|--:|--:|--:|--:|\n";
-    if rows.is_empty() { rows } else { format!("| {unit} {head}{rows}") }
+    let head = format!(
+        "| {unit} per second | Pygmy | p50 ms | p99 ms | CPU µs | strongest peer {PEER_HEAD}\n\
+         |---|--:|--:|--:|--:{PEER_RULE}\n"
+    );
+    if rows.is_empty() { rows } else { head + &rows }
+}
+
+/// The rate, the latencies and the CPU time.
+fn system_cells(results: &Results, phase: &Phase, system: &str) -> String {
+    let summary = results.summary(phase.name, system);
+    let cpu = summary.and_then(|summary| summary.server_cpu_us);
+    let cpu = cpu.map_or(" |".into(), |micros| format!(" {} |", grouped(micros)));
+    cells(summary, system == PYGMY) + &cpu
+}
+
+/// The name of a peer, its figures, and the ratio of Pygmy's rate to its rate.
+fn peer_cells(results: &Results, phase: &Phase, peer: SystemName) -> String {
+    let ratio = spread(results.ratios(phase.name, PYGMY, peer.name()));
+    format!(" {} |{} {ratio} |", peer.title(), system_cells(results, phase, peer.name()))
 }
 
 /// The expiry of holds and the drop. Empty without measurements.
@@ -132,9 +157,38 @@ mod tests {
             (2, "checkout-64", "postgres", 1500.0),
         ]);
         results.measurements[0].server_cpu_us = [("a".into(), 100.0), ("b".into(), 50.0)].into();
-        let row = "| **3,000** | 1.0 | 4.0 | 150 | 1,250 | 1.0 | 4.0 | | 2.5x (2.0 to 3.0) |\n";
+        let row = "| **3,000** | 1.0 | 4.0 | 150 | PostgreSQL | 1,250 | 1.0 | 4.0 | | 2.5x (2.0 to \
+                   3.0) |\n";
         assert!(checkouts(&results).ends_with(row), "{}", checkouts(&results));
+        assert_eq!(weaker_peers(&results), "");
         assert_eq!(sale_day(&results), "");
+    }
+
+    #[test]
+    fn each_row_names_its_strongest_peer() {
+        let results = results(&[
+            (1, "hot-checkout-64", "pygmy", 2000.0),
+            (1, "hot-checkout-64", "postgres", 200.0),
+            (1, "hot-checkout-64", "postgres-units", 1000.0),
+            (1, "hot-channel-64", "pygmy", 2000.0),
+            (1, "hot-channel-64", "postgres", 200.0),
+            (1, "hot-channel-64", "postgres-units", 1000.0),
+            (1, "hot-channel-64", "valkey", 4000.0),
+            (1, "resend", "pygmy", 2000.0),
+        ]);
+        // The peer and the ratio of each row.
+        let compared = |table: String| -> Vec<String> {
+            let rows: Vec<Vec<_>> =
+                table.lines().map(|line| line.split('|').map(str::trim).collect()).collect();
+            assert!(rows.iter().all(|row| row.len() == rows[0].len()), "{table}");
+            let column = |end| rows[0].iter().position(|head| head.ends_with(end)).unwrap();
+            let (peer, ratio) = (column("peer"), column("Pygmy is"));
+            rows[2..].iter().map(|row| format!("{}: {}", row[peer], row[ratio])).collect()
+        };
+        let units = "PostgreSQL with unit rows: 2.0x (2.0 to 2.0)";
+        let one_row = "PostgreSQL: 10.0x (10.0 to 10.0)";
+        assert_eq!(compared(sales(&results)), [units, ": ", "Valkey: 0.5x (0.5 to 0.5)"]);
+        assert_eq!(compared(weaker_peers(&results)), [one_row, units, one_row]);
     }
 
     #[test]

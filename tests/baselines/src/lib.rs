@@ -1,5 +1,5 @@
-//! Compares Pygmy with baselines on the same machine: etcd and PostgreSQL, with the load generator
-//! of `pygmy bench`.
+//! Compares Pygmy with baselines on the same machine: etcd, PostgreSQL and Valkey, with the load
+//! generator of `pygmy bench`.
 //!
 //! Each store has three processes, and confirms a write after a majority has synced it to disk. A
 //! bare HTTP server shows the limit of the load generator itself.
@@ -27,6 +27,7 @@ mod headline;
 mod hello;
 pub mod machine;
 mod measured;
+mod peers;
 mod phase;
 #[cfg(feature = "baselines")]
 mod postgres;
@@ -36,6 +37,8 @@ pub mod results;
 pub mod run;
 mod secured_cluster;
 mod system;
+#[cfg(feature = "baselines")]
+mod valkey;
 
 pub use channel::chain_store;
 pub use drop_sale::UNITS as DROP_UNITS;

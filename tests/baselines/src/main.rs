@@ -22,7 +22,7 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 const DOCUMENT_ROUNDS_MIN: u32 = 3;
 const DOCUMENT_SECONDS_MIN: u64 = 5;
 
-/// Compare the speed of Pygmy with etcd and PostgreSQL on this machine
+/// Compare the speed of Pygmy with etcd, PostgreSQL and Valkey on this machine
 #[derive(Debug, Parser)]
 #[command(version)]
 struct Cli {
@@ -40,7 +40,7 @@ struct Cli {
     /// Name the earlier build like this [default: the name of its file]
     #[arg(long, value_name = "NAME", requires = "before")]
     before_name: Option<String>,
-    /// Also measure these systems: etcd, postgres
+    /// Also measure these systems: etcd, postgres, valkey
     #[arg(long, value_enum, value_delimiter = ',')]
     baselines: Vec<SystemName>,
     /// Run only these rows, such as checkout-64, channel-64, drop, buy-64, or the group sales
@@ -177,7 +177,8 @@ async fn act(cli: Cli) -> Result<()> {
 
 fn spec(cli: &Cli) -> Result<RunSpec> {
     if let Some(name) = cli.baselines.iter().find(|name| !name.is_baseline()) {
-        bail!("--baselines {}: this system is always measured; use etcd or postgres", name.name());
+        let name = name.name();
+        bail!("--baselines {name}: this system is always measured; use etcd, postgres or valkey");
     }
     let before = cli.before.clone().map(|program| {
         let file = program.file_name().unwrap_or_default().display().to_string();

@@ -27,3 +27,13 @@ pub(crate) async fn measure<T: Target>(target: &T, plan: &Plan) -> Result<Measur
     }
     Ok(run(target, plan, |_| {}, std::future::pending()).await?.into())
 }
+
+/// Gives an operation at another store its timeout.
+#[cfg(feature = "baselines")]
+pub(crate) async fn within(
+    timeout: std::time::Duration,
+    operation: impl Future<Output = Result<(), Fault>>,
+) -> Result<(), Fault> {
+    let done = tokio::time::timeout(timeout, operation).await;
+    done.unwrap_or_else(|_| Err(Fault::outage("timeout", "no reply in time")))
+}

@@ -15,6 +15,11 @@ pub enum SystemName {
     Etcd,
     /// PostgreSQL, a primary and two standbys, one of which must sync each commit
     Postgres,
+    /// PostgreSQL with a row for each unit of the hot item
+    #[value(skip)]
+    PostgresUnits,
+    /// Valkey, a primary and two replicas, one of which must sync each write
+    Valkey,
     /// A bare HTTP server on one thread
     Hello,
 }
@@ -22,7 +27,12 @@ pub enum SystemName {
 impl SystemName {
     /// Whether this is another store, with which Pygmy is compared.
     pub fn is_baseline(self) -> bool {
-        matches!(self, Self::Etcd | Self::Postgres)
+        matches!(self.store(), Self::Etcd | Self::Postgres | Self::Valkey)
+    }
+
+    /// The system under whose name it is selected, and whose version it has.
+    pub(crate) fn store(self) -> Self {
+        if self == Self::PostgresUnits { Self::Postgres } else { self }
     }
 
     /// The name in results.
@@ -32,6 +42,8 @@ impl SystemName {
             Self::Before => "pygmy-before",
             Self::Etcd => "etcd",
             Self::Postgres => "postgres",
+            Self::PostgresUnits => "postgres-units",
+            Self::Valkey => "valkey",
             Self::Hello => "hello",
         }
     }
@@ -43,6 +55,8 @@ impl SystemName {
             Self::Before => "the earlier Pygmy",
             Self::Etcd => "etcd",
             Self::Postgres => "PostgreSQL",
+            Self::PostgresUnits => "PostgreSQL with unit rows",
+            Self::Valkey => "Valkey",
             Self::Hello => "bare HTTP server",
         }
     }
@@ -161,7 +175,7 @@ pub struct Phase {
 impl Phase {
     /// Whether it belongs to the comparison of both kinds of sale.
     pub(crate) fn compares_sales(&self) -> bool {
-        self.work.is_channel() || self.name == "checkout-64"
+        self.work.is_channel() || self.work == Work::Checkouts
     }
 
     /// The name in a table that has several kinds of work.
@@ -181,7 +195,6 @@ impl Phase {
 pub(crate) const BATCH: usize = 50;
 
 const STORES: &[SystemName] = &[SystemName::Pygmy, SystemName::Etcd, SystemName::Postgres];
-const SHOPS: &[SystemName] = &[SystemName::Pygmy, SystemName::Postgres];
 const PYGMY: &[SystemName] = &[SystemName::Pygmy];
 
 /// All phases in the order of the table.
@@ -312,8 +325,12 @@ const fn secured(
     clients: u32,
     work: Work,
 ) -> Phase {
-    let systems = match work {
-        Work::Checkouts | Work::Channel(ChannelWork::New | ChannelWork::Old) => SHOPS,
+    use SystemName::{Postgres, PostgresUnits, Pygmy, Valkey};
+    let systems: &[SystemName] = match (work, mix) {
+        (Work::Channel(ChannelWork::New), Mix::Hot) => &[Pygmy, Postgres, PostgresUnits, Valkey],
+        (Work::Channel(ChannelWork::New), _) => &[Pygmy, Postgres, Valkey],
+        (Work::Checkouts, Mix::Hot) => &[Pygmy, Postgres, PostgresUnits],
+        (Work::Checkouts | Work::Channel(ChannelWork::Old), _) => &[Pygmy, Postgres],
         _ => PYGMY,
     };
     Phase { name, title, mix, clients, work, systems }

@@ -7,6 +7,7 @@
 mod channel;
 mod checkout;
 mod tls;
+mod unit_rows;
 
 use std::{
     cell::Cell,
@@ -26,6 +27,7 @@ use tokio_postgres::{Client, Config, NoTls, Statement, config::SslMode};
 pub(crate) use self::channel::PostgresChannel;
 use crate::{
     credentials::{CERTIFICATE, Credentials, KEY, write_private},
+    measured::within,
     phase::Instance,
     process::{self, Process, User, is_root},
 };
@@ -79,6 +81,8 @@ pub(crate) struct Postgres {
     standbys: Vec<Process>,
     /// The items of the carts.
     items: Items,
+    /// Whether the hot item gets a row for each free unit.
+    pub(crate) has_unit_rows: bool,
     pub(crate) version: String,
     pub(crate) target: PostgresTarget,
 }
@@ -150,6 +154,9 @@ impl Postgres {
                 channel::create(&admin.client, items, 0).await?
             }
         }
+        if instance != Instance::Operations {
+            admin.client.batch_execute(unit_rows::SCHEMA).await?;
+        }
 
         let mut standbys = Vec::new();
         for (number, port) in (1..).zip(&ports[1..]) {
@@ -181,7 +188,12 @@ impl Postgres {
         await_quorum(&admin.client).await?;
         let (run, sessions) = (rand::random(), Cell::new(0));
         let target = PostgresTarget { ports, credentials, timeout, run, sessions };
-        Ok(Self { primary, standbys, items, version, target })
+        Ok(Self { primary, standbys, items, has_unit_rows: false, version, target })
+    }
+
+    /// A further connection to the primary.
+    async fn admin(&self) -> Result<Connection> {
+        Connection::open(self.target.ports[0], self.target.credentials.as_ref()).await
     }
 
     pub(crate) async fn stop(self) -> Result<()> {
@@ -396,14 +408,6 @@ impl PostgresSession {
 
 fn signed(number: u64) -> i64 {
     i64::try_from(number).unwrap_or(i64::MAX)
-}
-
-async fn within(
-    timeout: Duration,
-    operation: impl Future<Output = Result<(), Fault>>,
-) -> Result<(), Fault> {
-    let done = tokio::time::timeout(timeout, operation).await;
-    done.unwrap_or_else(|_| Err(Fault::outage("timeout", "no reply in time")))
 }
 
 fn fault(error: impl Into<anyhow::Error>) -> Fault {

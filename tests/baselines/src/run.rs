@@ -115,7 +115,7 @@ impl RunSpec {
                 needed.insert((SystemName::Before, phase.work.instance()));
             }
         }
-        needed.retain(|(name, _)| !name.is_baseline() || self.baselines.contains(name));
+        needed.retain(|(name, _)| !name.is_baseline() || self.baselines.contains(&name.store()));
         needed
     }
 
@@ -206,7 +206,9 @@ impl Systems {
             versions: self
                 .running
                 .iter()
-                .map(|((name, _), system)| (name.name().to_owned(), spec.version(*name, system)))
+                .map(|(&(name, _), system)| {
+                    (name.store().name().into(), spec.version(name, system))
+                })
                 .collect(),
             machine,
         };
@@ -353,7 +355,7 @@ fn summary_line(spec: &RunSpec, one: &Measurement, outcome: &Outcome) -> String 
     let millis = |micros: Option<u64>| micros.unwrap_or(0) as f64 / 1e3;
     let generator = outcome.processor_per_operation().unwrap_or_default();
     let mut text = format!(
-        "{} of {}  {:19} {:12} {:8.0}/s  p50 {:7.2} ms  p99 {:8.2} ms  generator {:4.1} us/op",
+        "{} of {}  {:19} {:14} {:8.0}/s  p50 {:7.2} ms  p99 {:8.2} ms  generator {:4.1} us/op",
         one.round,
         spec.rounds,
         one.phase,

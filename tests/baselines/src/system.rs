@@ -19,6 +19,7 @@ use crate::{
 use crate::{
     etcd::Etcd,
     postgres::{Postgres, PostgresChannel},
+    valkey::Valkey,
 };
 
 /// The settings with which all systems are started.
@@ -46,6 +47,8 @@ pub(crate) enum System {
     Etcd(Box<Etcd>),
     #[cfg(feature = "baselines")]
     Postgres(Box<Postgres>),
+    #[cfg(feature = "baselines")]
+    Valkey(Box<Valkey>),
 }
 
 impl System {
@@ -89,13 +92,18 @@ impl System {
             #[cfg(feature = "baselines")]
             SystemName::Etcd => Ok(Self::Etcd(Box::new(Etcd::start(&directory, *timeout).await?))),
             #[cfg(feature = "baselines")]
-            SystemName::Postgres => {
-                let postgres =
+            SystemName::Postgres | SystemName::PostgresUnits => {
+                let mut postgres =
                     Postgres::start(&directory, instance, *old_orders, *items, *timeout).await?;
+                postgres.has_unit_rows = name == SystemName::PostgresUnits;
                 Ok(Self::Postgres(Box::new(postgres)))
             }
+            #[cfg(feature = "baselines")]
+            SystemName::Valkey => {
+                Ok(Self::Valkey(Box::new(Valkey::start(&directory, *items, *timeout).await?)))
+            }
             #[cfg(not(feature = "baselines"))]
-            SystemName::Etcd | SystemName::Postgres => anyhow::bail!(
+            _ => anyhow::bail!(
                 "this program was built without its client; run `cargo build --release --package \
                  pygmy-baselines --features baselines`"
             ),
@@ -112,6 +120,8 @@ impl System {
             Self::Etcd(etcd) => etcd.version.clone(),
             #[cfg(feature = "baselines")]
             Self::Postgres(postgres) => postgres.version.clone(),
+            #[cfg(feature = "baselines")]
+            Self::Valkey(valkey) => valkey.version.clone(),
         }
     }
 
@@ -138,6 +148,8 @@ impl System {
             Self::Etcd(etcd) => prepare(&etcd.target, items, |_| {}).await,
             #[cfg(feature = "baselines")]
             Self::Postgres(postgres) => prepare(&postgres.target, items, |_| {}).await,
+            #[cfg(feature = "baselines")]
+            Self::Valkey(_) => Ok(()),
         };
         prepared.map_err(|Fault { code, detail, .. }| {
             anyhow::anyhow!("cannot create the items: {detail} ({code})")
@@ -176,9 +188,11 @@ impl System {
             #[cfg(feature = "baselines")]
             Self::Postgres(postgres) => match work {
                 Work::Operations(_) => measure(&postgres.target, plan).await,
-                Work::Channel(_) => measure_checked(&PostgresChannel(postgres), plan).await,
-                _ => measure_checked(&**postgres, plan).await,
+                Work::Channel(_) => postgres.measure_shop(&PostgresChannel(postgres), plan).await,
+                _ => postgres.measure_shop(&**postgres, plan).await,
             },
+            #[cfg(feature = "baselines")]
+            Self::Valkey(valkey) => measure_checked(&**valkey, plan).await,
         }
     }
 
@@ -192,6 +206,8 @@ impl System {
             Self::Etcd(etcd) => etcd.stop().await,
             #[cfg(feature = "baselines")]
             Self::Postgres(postgres) => postgres.stop().await,
+            #[cfg(feature = "baselines")]
+            Self::Valkey(valkey) => valkey.stop().await,
         }
     }
 }

@@ -4,19 +4,28 @@ use anyhow::Result;
 use pygmy_bench::{CART_ITEMS, Carts, Fault, Items, Operation, STOCK, Session, Target};
 use tokio_postgres::{Client, Statement};
 
-use super::{Connection, Postgres, PostgresSession, fault, within};
+use super::{Connection, Postgres, PostgresSession, fault};
 use crate::{
     channel::orders::{reference, sku},
     checkout::{Books, Shop},
     cpu_time::Servers,
+    measured::within,
 };
 
 const SCHEMA: &str = include_str!("channel.sql");
 const HOLD: &str = "SELECT * FROM hold($1, $2, $3)";
 const REPORT: &str = "SELECT * FROM report($1, $2, $3, $4, $5, $6)";
+/// Only the orders know the promised units of an item with unit rows.
 const BOOKS: &str = "
-    SELECT (SELECT count(*) FROM channel_order WHERE revision > 0), sum($1 - stock)::bigint,
-        sum(promised)::bigint, (
+    WITH hot (promised) AS (
+        SELECT coalesce(sum((
+            SELECT sum(units_of(sku, held_skus, held) + units_of(sku, skus, quantities)
+                - units_of(sku, skus, shipped))
+            FROM channel_order)), 0)
+        FROM item WHERE has_unit_rows)
+    SELECT (SELECT count(*) FROM channel_order WHERE revision > 0),
+        (sum($1 - stock) - (SELECT count(*) FROM unit) - (TABLE hot))::bigint,
+        (sum(promised) + (TABLE hot))::bigint, (
             SELECT coalesce(sum(units - sent), 0)::bigint
             FROM channel_order, unnest(quantities, shipped) line (units, sent)
             WHERE quantities <> shipped)

@@ -10,7 +10,9 @@ CREATE TABLE item (
     id bigint PRIMARY KEY, sku text NOT NULL UNIQUE, title text NOT NULL, topic text NOT NULL,
     price_cents bigint NOT NULL,
     -- The units on hand, and those of them that are held or sold.
-    stock bigint NOT NULL, promised bigint NOT NULL DEFAULT 0
+    stock bigint NOT NULL, promised bigint NOT NULL DEFAULT 0,
+    -- See unit_rows.sql.
+    has_unit_rows boolean NOT NULL DEFAULT false
 ) WITH (fillfactor = 70);
 
 CREATE TABLE channel_order (
@@ -28,6 +30,13 @@ LANGUAGE sql IMMUTABLE RETURN coalesce(units[array_position(codes, code)], 0);
 -- The SKUs of a call, and then the stored ones that it leaves out.
 CREATE FUNCTION with_missing(codes text[], stored text[]) RETURNS text[]
 LANGUAGE sql IMMUTABLE RETURN codes || ARRAY(SELECT unnest(stored) EXCEPT SELECT unnest(codes));
+
+-- The number of the item with this SKU, if it has unit rows.
+CREATE FUNCTION hot_item(code text) RETURNS bigint
+LANGUAGE plpgsql STABLE AS $$
+BEGIN
+    RETURN (SELECT id FROM item WHERE sku = code AND has_unit_rows);
+END $$;
 
 -- Holds the units that the order lacks, or fails as a whole.
 CREATE FUNCTION hold(name text, codes text[], units int[]) RETURNS channel_order
@@ -56,8 +65,9 @@ BEGIN
         more := units_of(code, codes, units) - units_of(code, was.held_skus, was.held);
         CONTINUE WHEN more = 0;
         UPDATE item SET promised = promised + more
-        WHERE sku = code AND (more < 0 OR promised + more <= stock);
-        IF NOT FOUND THEN
+        WHERE sku = code AND NOT has_unit_rows AND (more < 0 OR promised + more <= stock);
+        CONTINUE WHEN FOUND;
+        IF NOT take_units(hot_item(code), more, true) THEN
             RAISE '% is unknown or out of stock', code;
         END IF;
     END LOOP;
@@ -107,7 +117,9 @@ BEGIN
         END IF;
         CONTINUE WHEN added = gone AND gone = returned;
         UPDATE item SET stock = stock - gone + returned, promised = promised + added - gone
-        WHERE sku = code;
+        WHERE sku = code AND NOT has_unit_rows;
+        CONTINUE WHEN FOUND OR added = returned;
+        PERFORM take_units(hot_item(code), added - returned, false);
     END LOOP;
     IF 0 = ALL (still_held) THEN
         still_held := NULL;

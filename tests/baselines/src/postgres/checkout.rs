@@ -1,13 +1,14 @@
 //! A whole checkout in PostgreSQL: four prepared statements, each in one round trip.
 
-use anyhow::{Context, Result};
+use anyhow::Result;
 use pygmy_bench::{CART_ITEMS, Carts, Fault, Operation, STOCK, Session, Target};
 use tokio_postgres::Statement;
 
-use super::{Connection, Postgres, PostgresSession, fault, signed, within};
+use super::{Connection, Postgres, PostgresSession, fault, signed};
 use crate::{
     checkout::{Books, Shop},
     cpu_time::Servers,
+    measured::within,
 };
 
 pub(super) const SCHEMA: &str = include_str!("checkout.sql");
@@ -33,10 +34,21 @@ const CONFIRM: &str = "
     SELECT $1, * FROM held
     RETURNING *";
 const SHIP: &str = "SELECT * FROM ship($1, $2)";
+/// Only holds and orders know the promised units of an item with unit rows.
 const BOOKS: &str = "
-    SELECT (SELECT count(*) FROM orders), sum($1 - stock)::bigint, sum(promised)::bigint, (
-        SELECT coalesce(sum(units), 0)::bigint FROM orders, unnest(quantities) units
-        WHERE NOT EXISTS (SELECT FROM shipment WHERE order_id = id))
+    WITH unshipped AS (
+            SELECT items, quantities FROM orders
+            WHERE NOT EXISTS (SELECT FROM shipment WHERE order_id = id)),
+        hot (promised) AS (
+            SELECT coalesce(sum(quantities[array_position(items, item.id)]), 0)
+            FROM item, (
+                TABLE unshipped
+                UNION ALL SELECT items, quantities FROM reservation WHERE is_held) open
+            WHERE has_unit_rows)
+    SELECT (SELECT count(*) FROM orders),
+        (sum($1 - stock) - (SELECT count(*) FROM unit) - (TABLE hot))::bigint,
+        (sum(promised) + (TABLE hot))::bigint,
+        (SELECT coalesce(sum(units), 0)::bigint FROM unshipped, unnest(quantities) units)
     FROM item";
 
 impl Target for Postgres {
@@ -52,15 +64,11 @@ impl Target for Postgres {
 impl Postgres {
     /// `query` returns the orders, and the shipped, promised and committed units.
     pub(super) async fn read_books(&self, query: &str) -> Result<Books> {
-        let PostgresSession { primary, credentials, .. } = self.target.session(0);
-        let admin = Connection::open(primary, credentials.as_ref()).await?;
+        let admin = self.admin().await?;
         // Autovacuum would take a minute to find the new items.
         admin.client.batch_execute("ANALYZE item").await?;
         let row = admin.client.query_one(query, &[&signed(STOCK)]).await?;
-        let sum = |column| u64::try_from(row.get::<_, i64>(column)).context("a sum is negative");
-        let (orders, shipped, promised, committed) = (sum(0)?, sum(1)?, sum(2)?, sum(3)?);
-        let reserved = promised.checked_sub(committed).context("sold units are not promised")?;
-        Ok(Books { orders, shipped, committed, reserved })
+        Books::from_sums(std::array::from_fn(|column| row.get(column)))
     }
 }
 

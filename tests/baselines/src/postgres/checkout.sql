@@ -6,7 +6,9 @@
 CREATE TABLE item (
     id bigint PRIMARY KEY, title text NOT NULL, topic text NOT NULL, price_cents bigint NOT NULL,
     -- The units on hand, and those of them that are reserved or sold.
-    stock bigint NOT NULL, promised bigint NOT NULL DEFAULT 0
+    stock bigint NOT NULL, promised bigint NOT NULL DEFAULT 0,
+    -- See unit_rows.sql.
+    has_unit_rows boolean NOT NULL DEFAULT false
 ) WITH (fillfactor = 70);
 
 CREATE TABLE reservation (
@@ -41,8 +43,14 @@ DECLARE
 BEGIN
     FOR place IN 1..cardinality(ids) LOOP
         UPDATE item SET promised = promised + units[place]
-        WHERE id = ids[place] AND promised + units[place] <= stock
-        RETURNING title, price_cents INTO STRICT line;
+        WHERE id = ids[place] AND NOT has_unit_rows AND promised + units[place] <= stock
+        RETURNING title, price_cents INTO line;
+        IF NOT FOUND THEN
+            SELECT title, price_cents INTO line FROM item WHERE id = ids[place] AND has_unit_rows;
+            IF NOT FOUND OR NOT take_units(ids[place], units[place], true) THEN
+                RAISE 'item % is unknown or out of stock', ids[place];
+            END IF;
+        END IF;
         titles := titles || line.title;
         prices := prices || line.price_cents;
         total := total + units[place] * line.price_cents;
@@ -64,7 +72,7 @@ BEGIN
     FOR place IN 1..cardinality(sold.items) LOOP
         UPDATE item
         SET stock = stock - sold.quantities[place], promised = promised - sold.quantities[place]
-        WHERE id = sold.items[place];
+        WHERE id = sold.items[place] AND NOT has_unit_rows;
     END LOOP;
     RETURN sold;
 END $$;
