@@ -93,6 +93,7 @@ const CHARTS: [Chart; 4] = [
             ("channel-64", "channel order, new store"),
             ("old-channel-64", "channel order, old store"),
             ("hot-channel-64", "channel order, hot item"),
+            ("channel-1", "channel order, 1 client"),
         ],
     },
 ];

@@ -198,7 +198,7 @@ const STORES: &[SystemName] = &[SystemName::Pygmy, SystemName::Etcd, SystemName:
 const PYGMY: &[SystemName] = &[SystemName::Pygmy];
 
 /// All phases in the order of the table.
-pub const PHASES: [Phase; 24] = [
+pub const PHASES: [Phase; 25] = [
     secured("checkout-64", "random items, 64 clients", Mix::Buy, 64, Work::Checkouts),
     secured(
         "hot-checkout-64",
@@ -254,6 +254,13 @@ pub const PHASES: [Phase; 24] = [
         "channel order: one item is in each cart",
         Mix::Hot,
         64,
+        Work::Channel(ChannelWork::New),
+    ),
+    secured(
+        "channel-1",
+        "channel order: new store, 1 client",
+        Mix::Buy,
+        1,
         Work::Channel(ChannelWork::New),
     ),
     secured(
