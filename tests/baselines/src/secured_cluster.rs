@@ -253,7 +253,7 @@ impl Shop for SecuredCluster {
         let mut newest = OrderFilter::default();
         (newest.newest_first, newest.query.limit) = (true, Some(1));
         let newest = self.admin.execute(ListOrders::new(&newest)).await?.orders;
-        // Orders are numbered without gaps.
+        // New orders are numbered without gaps, and the check compares only differences.
         let mut books =
             Books { orders: newest.first().map_or(0, |one| one.id), ..Books::default() };
         // As a cart: after a cacheable read, the facade would follow the change feed for a while.

@@ -127,7 +127,9 @@ impl System {
 
     pub(crate) async fn prepare(&self, instance: Instance, items: Items) -> Result<()> {
         let prepared = match self {
-            Self::ChannelPygmy(..) if instance == Instance::OldChannel => Ok(()),
+            Self::ChannelPygmy(pygmy, _) if instance == Instance::OldChannel => {
+                return pygmy.pass_skipped_numbers().await;
+            }
             Self::ChannelPygmy(pygmy, _) => {
                 pygmy.create_items().await?;
                 if instance == Instance::Branches {

@@ -4,7 +4,7 @@ use std::{cell::Cell, rc::Rc};
 
 use anyhow::{Result, anyhow, ensure};
 use http::Method;
-use pygmy_bench::{Plan, Store, Target, prepare};
+use pygmy_bench::{Kind, Operation, Plan, Session, Store, Target, prepare};
 use serde_json::{Value, json};
 
 use super::{
@@ -50,6 +50,14 @@ impl ChannelCluster {
         let catalog = self.channel_at(&self.cluster.catalog, Calls::Sale);
         let prepared = prepare(&catalog, catalog.items, |_| {}).await;
         prepared.map_err(|fault| anyhow!("cannot create the items: {}", fault.detail))
+    }
+
+    /// Sells one order, because the first order after a restore skips numbers, and the check of the
+    /// books counts new orders by their numbers.
+    pub(crate) async fn pass_skipped_numbers(&self) -> Result<()> {
+        let sale = Operation { kind: Kind::Buy, items: &[self.cluster.items.id(0)], number: 0 };
+        let sold = self.channel(Calls::Sale).session(0).perform(&sale).await;
+        sold.map_err(|fault| anyhow!("cannot sell in the old store: {}", fault.detail))
     }
 
     /// Adds the further locations, and moves units of each item there.
