@@ -169,6 +169,8 @@ pub(crate) const PLACED_UNKNOWN_SKUS: Level = Level(17);
 pub(crate) const FORMER_CODES: Level = Level(17);
 /// The settings of the cluster say who should lead, and what needs no operator.
 pub const PRODUCTION_SETTINGS: Level = Level(17);
+/// The transfer that corrects a report names its order, and is no paper.
+pub(crate) const CORRECTIONS_OF_ORDERS: Level = Level(17);
 /// The state database has the sums of sales.
 pub const STORED_SALES: Level = Level(17);
 /// The summaries of the ledger have its shelves, and its papers by kind and location.

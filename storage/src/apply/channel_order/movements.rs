@@ -11,6 +11,7 @@ use crate::{
         sales::added_units::{Taking, open},
         stock::{self, Movement, OfOrder, Parts, Restocked},
     },
+    disk::level::CORRECTIONS_OF_ORDERS,
     model::{Amendment, Event, MAIN, OpenLine, OrderId, Spot, StockReason, Unshipped},
     state::State,
 };
@@ -86,20 +87,34 @@ pub(super) fn book(
             });
         }
     }
-    moves.iter().for_each(|one| move_unsold(state, one, report, taking.reference.as_ref()));
+    for one in moves {
+        move_unsold(state, one, report, order, taking.reference.as_ref());
+    }
 }
 
 /// Books the movements that change no sale.
-fn move_unsold(state: &mut State, one: &Moves, report: &Spot, reference: Option<&Arc<str>>) {
+fn move_unsold(
+    state: &mut State,
+    one: &Moves,
+    report: &Spot,
+    order: OrderId,
+    reference: Option<&Arc<str>>,
+) {
     let book = |state: &mut State, movement: Movement, event| {
-        stock::book(state, one.line.item, &movement.with_reference(reference.cloned()), event)
+        stock::book(state, one.line.item, &movement, event)
     };
     for (at, units) in &one.placement.arrived {
         let arrival = Movement::planned(units.cast_signed(), StockReason::Returned, at.or(report));
+        let arrival = arrival.with_reference(reference.cloned());
         state.label_changes(at.location.as_ref(), |state| book(state, arrival, Event::Returned));
     }
     for (from, to, units) in one.placement.transfers.iter().cloned() {
-        book(state, Movement::transfer(units, from, to), Event::StockChanged);
+        // With a reference it would be a paper, which a clerk can undo.
+        let transfer = match state.level() >= CORRECTIONS_OF_ORDERS {
+            true => Movement::transfer(units, from, to).returned_by(order),
+            false => Movement::transfer(units, from, to).with_reference(reference.cloned()),
+        };
+        book(state, transfer, Event::StockChanged);
     }
 }
 

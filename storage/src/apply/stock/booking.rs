@@ -153,7 +153,7 @@ impl Books<'_> {
         for (own, delta, other) in [(from, movement.delta(), to), (to, -movement.delta(), from)] {
             let rows = Rows { at: &own.at(Some(own.shelf())), order: None };
             rows.write(self.state, self.item.id, StockReason::Transfer, |row| {
-                row.delta = delta;
+                (row.delta, row.order) = (delta, movement.order);
                 row.reference.clone_from(&movement.reference);
                 row.other_location = Some(Arc::clone(other.shelf()));
                 row.takes_back = takes_back;
