@@ -1,9 +1,10 @@
 //! The report of what has sold.
 
 use pygmy_http::problem::Code;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::{
+    edits::assert_consistent,
     facts::{minutes_ago, of, table, till},
     locations::lamps,
     shipping::{ok, patch},
@@ -106,4 +107,63 @@ async fn deleted_item_keeps_its_title() {
     assert_eq!(store.send(request("DELETE", "/v1/items/2")).await.status, 204);
     let page = ok(&store, get("/v1/sales")).await;
     assert_eq!(table(&page["rows"], "item title available")[1], "2 Title 2 null");
+}
+
+/// A line of `L` that has left a location some days ago, or with negative units has come back.
+fn parcel(units: i64, location: &str, days: i64) -> Value {
+    let (quantity, restocked) = (units.max(0), (-units).max(0));
+    json!({
+        "sku": "L", "quantity": quantity, "shipped": quantity, "restocked": restocked,
+        "location": location, "happened_at": minutes_ago(days * 24 * 60),
+    })
+}
+
+async fn send_report(store: &Store, revision: u64, lines: &[Value]) {
+    let report = json!({ "revision": revision, "lines": lines });
+    ok(store, put("/v1/channel-orders/shop:1", &report)).await;
+}
+
+async fn by_location(store: &Store) -> Vec<String> {
+    table(&ok(store, get("/v1/sales?by=location")).await["rows"], "location sold returned")
+}
+
+#[tokio::test]
+async fn return_counts_for_earlier_parcel() {
+    let store = lamps().await;
+    let exchange = [parcel(1, "town", 3), parcel(-1, "outlet", 2), parcel(1, "outlet", 1)];
+    send_report(&store, 1, &exchange[..1]).await;
+    send_report(&store, 2, &exchange).await;
+    assert_eq!(by_location(&store).await, ["outlet 1 0", "town 1 1"]);
+}
+
+#[tokio::test]
+async fn corrected_place_moves_all_units_and_is_no_paper() {
+    let (store, back) = (lamps().await, parcel(-1, "outlet", 1));
+    send_report(&store, 1, &[parcel(2, "town", 3), back.clone()]).await;
+    send_report(&store, 2, &[parcel(2, "outlet", 3), back]).await;
+    assert_eq!(by_location(&store).await, ["outlet 2 1"]);
+    assert_eq!(ok(&store, get("/v1/transfers")).await["papers"], json!([]));
+    let ledger = ok(&store, get("/v1/items/1/ledger?location=town")).await;
+    assert!(table(&ledger["rows"], "reason order").contains(&"transfer 1".to_owned()), "{ledger}");
+    assert_consistent(&store);
+}
+
+#[tokio::test]
+async fn baseline_gives_no_place_to_later_units() {
+    let (store, old) = (lamps().await, parcel(2, "town", 3));
+    let lines = json!([old, { "sku": "L", "quantity": 1 }]);
+    let baseline = json!({ "revision": 1, "baseline": true, "lines": lines });
+    ok(&store, put("/v1/channel-orders/shop:1", &baseline)).await;
+    send_report(&store, 2, &[old, parcel(1, "outlet", 0)]).await;
+    assert_eq!(by_location(&store).await, ["outlet 1 0"]);
+}
+
+#[tokio::test]
+async fn channel_order_counts_units_without_stock() {
+    let store = lamps().await;
+    let item =
+        json!({ "title": "A", "topic": "A", "sku": "W", "price_cents": 1, "track_stock": false });
+    ok(&store, put("/v1/items/9", &item)).await;
+    send_report(&store, 1, &[parcel(1, "town", 0), json!({ "sku": "W", "quantity": 2 })]).await;
+    assert_eq!(by_location(&store).await, ["town 3 0"]);
 }

@@ -29,7 +29,7 @@ pub(super) struct Move {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) enum MoveKind {
     /// Units have left a shelf. Negative if their shipment was taken back.
-    Left { location: Arc<str>, units: i64 },
+    Left { location: Arc<str>, units: i64, time_ms: LogTimeMs },
     /// A channel order has taken units, or given them back. Only the ledger dates that.
     Reported(Reported),
 }
@@ -55,6 +55,7 @@ struct Unclaimed {
     row: u64,
     location: Arc<str>,
     units: u64,
+    time_ms: LogTimeMs,
 }
 
 /// Reads the ledger from its end down to a row.
@@ -113,17 +114,18 @@ impl<'a> MoveReader<'a> {
 
     fn add(&mut self, number: u64, row: &LedgerRow) {
         let (item, location) = (row.item, || Arc::clone(row.source.shelf()));
+        let time_ms = row.source.time(row.at_ms);
         let is_departure = row.reason.is_of_sale() || row.reason == StockReason::Unshipped;
         let left = row.shelf.filter(|units| is_departure && *units != 0).map(i64::saturating_neg);
         let Some(order) = row.order else {
             if let Some(units) = left.and_then(|units| u64::try_from(units).ok()) {
-                let rest = Unclaimed { row: number, location: location(), units };
+                let rest = Unclaimed { row: number, location: location(), units, time_ms };
                 self.unclaimed.entry((row.index, item)).or_default().push(rest);
             }
             return;
         };
         if let Some(units) = left {
-            let kind = MoveKind::Left { location: location(), units };
+            let kind = MoveKind::Left { location: location(), units, time_ms };
             self.push(Move { order, row: number, item, kind });
         }
         if row.reason == StockReason::Sold && row.delta < 0 {
@@ -144,17 +146,13 @@ impl<'a> MoveReader<'a> {
     /// Gives an order up to these units of those that have left with an entry, the last ones first.
     fn claim(&mut self, order: OrderId, (index, item): (LogIndex, ItemId), mut wanted: u64) {
         let Some(mut rows) = self.unclaimed.remove(&(index, item)) else { return };
-        for Unclaimed { row, location, units } in &mut rows {
+        for Unclaimed { row, location, units, time_ms } in &mut rows {
             let taken = wanted.min(*units);
             (wanted, *units) = (wanted - taken, *units - taken);
             if taken > 0 {
                 let (location, units) = (Arc::clone(location), taken.cast_signed());
-                self.push(Move {
-                    order,
-                    row: *row,
-                    item,
-                    kind: MoveKind::Left { location, units },
-                });
+                let kind = MoveKind::Left { location, units, time_ms: *time_ms };
+                self.push(Move { order, row: *row, item, kind });
             }
         }
         self.unclaimed.insert((index, item), rows);

@@ -7,8 +7,8 @@
 
 use std::{collections::BTreeMap, sync::Arc};
 
-use super::moves::{Move, MoveKind, Step};
-use crate::model::{FullOrder, ItemId, MAIN};
+use super::moves::{Move, MoveKind, Reported, Step};
+use crate::model::{FullOrder, ItemId, LogTimeMs, MAIN, ReportedLine};
 
 pub(super) type Place = Option<Arc<str>>;
 
@@ -19,8 +19,11 @@ pub(super) type Lots = Vec<(Place, u64)>;
 #[derive(Clone, Copy)]
 pub(super) enum Purpose<'a> {
     Sale,
-    /// It prefers the units that have left the location at which it arrives.
-    Return(Option<&'a Arc<str>>),
+    /// It prefers units that had left the location at which it arrives, and then the oldest.
+    Return {
+        arrival: Option<&'a Arc<str>>,
+        time_ms: LogTimeMs,
+    },
     /// It prefers the units that have not left.
     Cancellation,
     /// The customer gets money back, and keeps the units.
@@ -34,13 +37,28 @@ struct ItemUnits {
     /// Those that have left a shelf.
     left: u64,
     /// Where the ledger or the order's last report has them leave. It may lack those from `main`.
-    origins: Vec<(Arc<str>, i64)>,
+    origins: Vec<Origin>,
 }
 
-/// The units of one item that no share has yet. Those that have not left come last.
+struct Origin {
+    location: Arc<str>,
+    units: i64,
+    /// When the first of them has left; 0 if the ledger does not say.
+    first_ms: LogTimeMs,
+}
+
+#[derive(Clone)]
+struct Lot {
+    place: Place,
+    units: u64,
+    /// See [`Origin::first_ms`]. The latest time for units that have not left.
+    left_ms: LogTimeMs,
+}
+
+/// The units of one item that no share has yet, in the sequence in which they have left.
 struct Remaining {
-    unsold: Lots,
-    unreturned: Lots,
+    unsold: Vec<Lot>,
+    unreturned: Vec<Lot>,
 }
 
 pub(super) struct Places {
@@ -57,17 +75,19 @@ impl Places {
             false => listed_units(order),
         };
         for one in moves {
-            if let (MoveKind::Left { location, units }, Some(item)) =
+            if let (MoveKind::Left { location, units, time_ms }, Some(item)) =
                 (&one.kind, items.get_mut(&one.item))
             {
-                *item.origin(location) = item.origin(location).saturating_add(*units);
+                let origin = item.origin(location, *time_ms);
+                origin.units = origin.units.saturating_add(*units);
+                origin.first_ms = origin.first_ms.min(*time_ms);
             }
         }
-        // A report can correct a place. The ledger then has a transfer, which names no order.
         let report = order.amendment.as_ref().and_then(|row| row.report());
-        for line in report.iter().flat_map(|report| &report.lines) {
+        // The locations of a baseline include units that the store has not sold.
+        for line in report.iter().flat_map(|report| &report.lines).filter(|it| it.baseline == 0) {
             if let Some(item) = items.get_mut(&line.sold.item) {
-                line.gone.iter().for_each(|(location, units)| item.prefer(location, *units));
+                item.prefer_reported(line, moves);
             }
         }
         let items = items.into_iter().map(|(id, units)| {
@@ -87,18 +107,19 @@ impl Places {
     pub(super) fn take(&mut self, item: Option<ItemId>, units: u64, purpose: Purpose<'_>) -> Lots {
         let mut taken = Lots::new();
         let mut wanted = units;
-        let mut take_from = |(place, units): &mut (Place, u64)| {
-            let count = wanted.min(*units);
-            (wanted, *units) = (wanted - count, *units - count);
-            taken.extend((count > 0).then(|| (place.clone(), count)));
+        let mut take_from = |lot: &mut Lot| {
+            let count = wanted.min(lot.units);
+            (wanted, lot.units) = (wanted - count, lot.units - count);
+            taken.extend((count > 0).then(|| (lot.place.clone(), count)));
         };
         if let Some(Remaining { unsold, unreturned }) = item.and_then(|id| self.items.get_mut(&id))
         {
             match purpose {
                 Purpose::Sale => unsold.iter_mut().for_each(take_from),
-                Purpose::Return(arrival) => {
-                    let own = unreturned.iter_mut().find(|(place, _)| place.as_ref() == arrival);
-                    own.filter(|_| arrival.is_some()).into_iter().for_each(&mut take_from);
+                Purpose::Return { arrival, time_ms } => {
+                    let is_own = |lot: &&mut Lot| lot.place.as_ref() == arrival;
+                    let gone = unreturned.iter_mut().filter(|lot| lot.left_ms <= time_ms);
+                    gone.filter(is_own).for_each(&mut take_from);
                     unreturned.iter_mut().for_each(take_from);
                 }
                 Purpose::Cancellation => unreturned.iter_mut().rev().for_each(take_from),
@@ -113,34 +134,49 @@ impl Places {
 }
 
 impl ItemUnits {
-    fn origin(&mut self, location: &Arc<str>) -> &mut i64 {
-        let known = self.origins.iter().position(|(own, _)| own == location);
+    /// A location that is new has this time.
+    fn origin(&mut self, location: &Arc<str>, first_ms: LogTimeMs) -> &mut Origin {
+        let known = self.origins.iter().position(|origin| origin.location == *location);
         let at = known.unwrap_or_else(|| {
-            self.origins.push((Arc::clone(location), 0));
+            self.origins.push(Origin { location: Arc::clone(location), units: 0, first_ms });
             self.origins.len() - 1
         });
-        &mut self.origins[at].1
+        &mut self.origins[at]
     }
 
-    /// Lets a location have these units before the others get any.
-    fn prefer(&mut self, location: &Arc<str>, units: i32) {
-        if units > 0 {
-            *self.origin(location) = self.origin(location).saturating_sub(units.into());
-            self.origins.insert(0, (Arc::clone(location), units.into()));
+    /// Lets the locations that the last report names have their units before the others get any.
+    /// The ledger has a corrected place only as a transfer, which may also be that of a return.
+    fn prefer_reported(&mut self, line: &ReportedLine, moves: &[Move]) {
+        for (location, gone) in &line.gone {
+            let of_item = moves.iter().filter(|one| one.item == line.sold.item);
+            let returned = of_item.filter_map(|one| match &one.kind {
+                MoveKind::Reported(Reported { step: Step::Returned, units, source, .. }) => {
+                    (source.shelf() == location).then_some(*units)
+                }
+                _ => None,
+            });
+            let units = returned.fold(i64::from(*gone), i64::saturating_add_unsigned);
+            if units > 0 {
+                let booked = self.origin(location, 0);
+                booked.units = booked.units.saturating_sub(units);
+                let (location, first_ms) = (Arc::clone(location), booked.first_ms);
+                self.origins.insert(0, Origin { location, units, first_ms });
+            }
         }
     }
 
-    fn into_lots(self, pickup: &Place) -> Lots {
-        let (mut lots, mut left) = (Lots::new(), self.left.min(self.sold));
-        let unshipped = self.sold - left;
-        let origins = self.origins.into_iter();
-        let origins = origins.map(|(location, units)| (location, units.try_into().unwrap_or(0)));
-        for (location, units) in origins.chain([(Arc::clone(&MAIN), u64::MAX)]) {
-            let count = left.min(units);
-            left -= count;
-            lots.extend((count > 0).then_some((Some(location), count)));
+    fn into_lots(self, pickup: &Place) -> Vec<Lot> {
+        let (mut lots, mut left) = (Vec::new(), self.left.min(self.sold));
+        let unshipped = Lot { place: pickup.clone(), units: self.sold - left, left_ms: u64::MAX };
+        let rest = Origin { location: Arc::clone(&MAIN), units: i64::MAX, first_ms: 0 };
+        for Origin { location, units, first_ms } in self.origins.into_iter().chain([rest]) {
+            let units = left.min(units.try_into().unwrap_or(0));
+            left -= units;
+            lots.push(Lot { place: Some(location), units, left_ms: first_ms });
         }
-        lots.extend((unshipped > 0).then(|| (pickup.clone(), unshipped)));
+        lots.push(unshipped);
+        lots.retain(|lot| lot.units > 0);
+        lots.sort_by_key(|lot| lot.left_ms);
         lots
     }
 }
@@ -189,9 +225,9 @@ fn reported_units(order: &FullOrder, moves: &[Move]) -> BTreeMap<ItemId, ItemUni
 
 /// The location with the most units. Without a location only if no unit has one, and `None` without
 /// units.
-fn commonest<'a>(lots: impl Iterator<Item = &'a (Place, u64)>) -> Option<Place> {
+fn commonest<'a>(lots: impl Iterator<Item = &'a Lot>) -> Option<Place> {
     let mut sums = BTreeMap::<&Place, u128>::new();
-    lots.for_each(|(place, units)| *sums.entry(place).or_default() += u128::from(*units));
+    lots.for_each(|lot| *sums.entry(&lot.place).or_default() += u128::from(lot.units));
     let most = sums.into_iter().rev().max_by_key(|(place, units)| (place.is_some(), *units));
     most.map(|(place, _)| place.clone())
 }

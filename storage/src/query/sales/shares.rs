@@ -6,7 +6,9 @@ use super::{
     moves::{Move, MoveKind, Reported, Step},
     places::{Places, Purpose},
 };
-use crate::model::{FullOrder, LogIndex, LogTimeMs, Money, Order, OrderLine, Sale, Source};
+use crate::model::{
+    FullOrder, LogIndex, LogTimeMs, Money, Order, OrderLine, ReportedLine, Sale, Source,
+};
 
 /// What one line has at one location in a sale or a refund. All shares add up to the journal.
 #[derive(Debug, Clone, Copy)]
@@ -64,11 +66,21 @@ pub(super) fn visit_shares(row: &FullOrder, moves: &[Move], visit: &mut dyn FnMu
             divider.reported(one, reported);
         }
     }
+    let report = row.amendment.as_ref().and_then(|amendment| amendment.report());
+    for line in report.iter().flat_map(|report| &report.lines) {
+        if line.sold.is_untracked && moves.iter().all(|one| one.item != line.sold.item) {
+            divider.untracked(line);
+        }
+    }
     if !row.returns().is_empty() || row.cancellation.is_some() {
         let sale = row.sale();
         let values = sale.values();
         Refunds { divider, sale: &sale, unrefunded: values.clone(), values }.visit_all(row);
     }
+}
+
+fn return_at(source: &Source, at_ms: LogTimeMs) -> Purpose<'_> {
+    Purpose::Return { arrival: source.location.as_ref(), time_ms: source.time(at_ms) }
 }
 
 impl Divider<'_, '_> {
@@ -95,11 +107,23 @@ impl Divider<'_, '_> {
         };
         let purpose = match step {
             Step::Sold => Purpose::Sale,
-            Step::Returned => Purpose::Return(source.location.as_ref()),
+            Step::Returned => return_at(source, *at_ms),
             Step::Cancelled => Purpose::Cancellation,
         };
         let part = Part { line: Some(line), index: *index, units: *units, money: Money::default() };
         self.divide(Fact { source, at_ms: *at_ms, purpose }, part);
+    }
+
+    /// A line of a channel order without rows in the ledger. It has the time of its order.
+    fn untracked(&mut self, ReportedLine { sold, units, index, baseline, .. }: &ReportedLine) {
+        let (source, at_ms) = (&self.order.source, self.order.placed_ms);
+        let own = units.quantity.saturating_sub(*baseline);
+        for (purpose, units) in
+            [(Purpose::Sale, own), (return_at(source, at_ms), units.restocked.min(own))]
+        {
+            let part = Part { line: Some(sold), index: *index, units, money: Money::default() };
+            self.divide(Fact { source, at_ms, purpose }, part);
+        }
     }
 
     /// Visits a part at each of its places.
@@ -150,7 +174,7 @@ impl Refunds<'_, '_> {
             let purpose = match one.lines.is_empty() {
                 _ if !one.subject.refunded.is_empty() || units.is_empty() => Purpose::Refund,
                 true => Purpose::Cancellation,
-                false => Purpose::Return(one.source.location.as_ref()),
+                false => return_at(&one.source, one.at_ms),
             };
             units.extend((one.subject.has_shipping || units.is_empty()).then_some((shipping, 1)));
             let fact = Fact { source: &one.source, at_ms: one.at_ms, purpose };
