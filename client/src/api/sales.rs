@@ -79,7 +79,8 @@ pub struct SalesRow {
     /// The same for the returned units.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub unpriced_returned: u64,
-    /// The orders that have sold these units, channel orders included. Missing if there are none.
+    /// The orders that have sold these units, channel orders included. Missing if there are none,
+    /// and in a row by `item`.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub orders: u64,
 }

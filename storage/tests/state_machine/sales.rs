@@ -3,7 +3,7 @@
 use pygmy_storage::{
     Error,
     disk::{Batch, Key, Level, blob},
-    model::{Command, EntryKind, PlaceOrder, RecordedSale, SourceFilter},
+    model::{Command, DeleteItem, EntryKind, PlaceOrder, Precondition, RecordedSale, SourceFilter},
     persist::verify::verify,
     query::{SalesQuery, SalesSums, View},
 };
@@ -105,6 +105,18 @@ fn checkpoint_saves_no_sums_of_later_entries() {
     let mut m = Machine::open(volume).0;
     m.run(order(&[(1, 1)]));
     assert_eq!(of_first_item(&m.view()).sold, 3);
+}
+
+#[test]
+fn new_item_has_no_sales_of_its_namesake() {
+    let mut m = summed_store();
+    m.run(Command::DeleteItem(DeleteItem { id: 1, precondition: Precondition::None }));
+    m.run(put(1, 100, 10));
+    m.run(order(&[(1, 5)]));
+    let query = SalesQuery { by_item: true, ..everything() };
+    let groups = m.view().sales_report(&query).unwrap().unwrap().groups;
+    let own = groups.iter().filter(|group| group.item == Some(1));
+    assert!(own.map(|group| (group.gone.is_some(), group.sums.sold)).eq([(false, 5), (true, 2)]));
 }
 
 #[test]

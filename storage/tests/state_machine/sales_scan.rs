@@ -62,7 +62,7 @@ fn scan(view: &View, query: &SalesQuery) -> BTreeMap<String, SalesSums> {
             sums.sold += share.units;
             sums.sales_cents += cents;
             sums.tax_cents += tax_cents;
-            orders.extend((share.units > 0).then_some(share.order.id));
+            orders.extend((share.units > 0 && !query.by_item).then_some(share.order.id));
             sums.orders = orders.len() as u64;
         }
         if share.order.is_stock_only {

@@ -12,10 +12,12 @@
 //! | `shares.rs` | divides the units and the money of an order |
 //! | `piece.rs` | encodes the shares that one chunk has in one week |
 //! | `sums.rs` | derives a chunk again when one of its orders has changed |
-//! | `report.rs` | adds up the pieces of a period |
+//! | `report.rs`, `item_sums.rs` | add up the pieces of a period into the rows of `groups.rs` |
 //!
 //! A piece keeps the exact time of each fact, so it serves every period and time zone.
 
+mod groups;
+mod item_sums;
 mod moves;
 mod piece;
 mod places;
@@ -24,7 +26,7 @@ mod shares;
 mod sums;
 
 pub use self::{
-    report::{Day, GoneItem, SalesGroup, SalesQuery, SalesReport, SalesSums},
+    groups::{Day, GoneItem, SalesGroup, SalesQuery, SalesReport, SalesSums},
     shares::Share,
 };
 
