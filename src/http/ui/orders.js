@@ -106,7 +106,8 @@ export function page(context) {
     return Object.values(values).some(Boolean) ? "No order matches." : "No orders yet.";
   }
 
-  const restart = listing(context, PAGE_ORDERS, { kinds: "order" }, async (wanted, more, signal) => {
+  const changes = { kinds: "order" };
+  const restart = listing(context, PAGE_ORDERS, changes, async (wanted, more, signal) => {
     const values = valuesOf(form);
     const parameters = { ...parametersOf(values), ...source.values() };
     const found = await search(values.q.trim(), parameters, wanted, signal);
