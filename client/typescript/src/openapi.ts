@@ -4373,8 +4373,13 @@ export interface components {
              * @description By `item`: the item number. Missing for shipping, and for refunds that name no units.
              */
             item?: number | null;
-            /** @description By `location`: where it was sold or refunded. Missing for sales from the pool. */
+            /** @description By `location`: the one that the units have left. Missing for units that wait for their shipment, and for orders without stock that name no location. */
             location?: string | null;
+            /**
+             * Format: int64
+             * @description The orders that have sold these units, channel orders included. Missing if there are none, and in a row by `item`.
+             */
+            orders?: number;
             /**
              * Format: int64
              * @description What they have got back, in cents: 0 or negative.

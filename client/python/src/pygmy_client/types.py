@@ -1315,7 +1315,9 @@ class SalesRow(TypedDict):
     item: NotRequired[int | None]
     """By `item`: the item number. Missing for shipping, and for refunds that name no units."""
     location: NotRequired[str | None]
-    """By `location`: where it was sold or refunded. Missing for sales from the pool."""
+    """By `location`: the one that the units have left. Missing for units that wait for their shipment, and for orders without stock that name no location."""
+    orders: NotRequired[int]
+    """The orders that have sold these units, channel orders included. Missing if there are none, and in a row by `item`."""
     refunds_cents: int
     """What they have got back, in cents: 0 or negative."""
     reorder_point: NotRequired[int | None]
