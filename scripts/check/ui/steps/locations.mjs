@@ -137,7 +137,8 @@ export async function ordersNameTheirLocation() {
   await open(page, "/orders?location=town");
   await see(page, "tbody tr", "High Street");
   await open(page, "/sales?location=town");
-  await see(page, "[aria-label=Locations] tr", /^High Street1/);
+  // 3 lamps have left town, and 1 of them has come back to the van.
+  await see(page, "[aria-label=Locations] tr", /^High Street31€27/);
   await open(page, "/files?location=town");
   assert.match(await download(page, "Export stock"), /ARC-1.*town/);
 }
