@@ -1,13 +1,14 @@
 //! Free ports on loopback, each handed out once, also among programs that run side by side.
 
 use std::{
-    fs,
-    net::{Ipv4Addr, TcpListener, UdpSocket},
+    fs, io,
+    net::{Ipv4Addr, UdpSocket},
     ops::Range,
     sync::{Mutex, PoisonError},
 };
 
 use anyhow::{Context, Result};
+use tokio::net::TcpSocket;
 
 /// Ports below this belong to other programs.
 const PORT_MIN: u16 = 10_000;
@@ -46,7 +47,16 @@ pub fn free_port() -> u16 {
 }
 
 fn is_free(port: &u16) -> bool {
-    !STORED_PORTS.contains(port) && TcpListener::bind((Ipv4Addr::LOCALHOST, *port)).is_ok()
+    !STORED_PORTS.contains(port) && probe(*port).is_ok()
+}
+
+/// It does not listen. If another thread starts a process, that has a copy of the socket for a
+/// moment, and a listener would keep the port from its user.
+fn probe(port: u16) -> io::Result<TcpSocket> {
+    let socket = TcpSocket::new_v4()?;
+    socket.set_reuseaddr(true)?;
+    socket.bind((Ipv4Addr::LOCALHOST, port).into())?;
+    Ok(socket)
 }
 
 fn reserve_block() -> Option<(UdpSocket, u16)> {
@@ -64,13 +74,21 @@ fn reserve_block() -> Option<(UdpSocket, u16)> {
 
 #[cfg(test)]
 mod tests {
-    use std::collections::BTreeSet;
+    use std::{collections::BTreeSet, net::TcpListener};
 
     use super::*;
 
     #[test]
     fn ports_of_stored_members_are_not_handed_out() {
         assert!(![27_101, 27_103, 27_111, 27_113].iter().any(is_free));
+    }
+
+    #[test]
+    fn copy_of_probe_blocks_no_listener() {
+        let port = free_port();
+        let _copy = probe(port).unwrap();
+        let _listener = TcpListener::bind((Ipv4Addr::LOCALHOST, port)).unwrap();
+        assert!(!is_free(&port));
     }
 
     #[test]
