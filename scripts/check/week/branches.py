@@ -92,6 +92,9 @@ class BranchWeek(Week):
     def check_money(self) -> None:
         super().check_money()
         rows = self.cluster.read("owner", "sales --by location")["rows"]
-        booked = {row.get("location", "web"): row["amount_cents"] for row in rows}
+        booked = {row.get("location", "unshipped"): row["amount_cents"] for row in rows}
         cash = {name: takings.cents.total() for name, takings in self.channels.items()}
-        expect("sales by location", booked, cash)
+        # The web shop's sales count for the depot once their parcels have left.
+        cash["unshipped"] = sum(units * PRICES[sku] for _, sku, units in self.web.parcels)
+        cash["main"] = cash.pop("web") - cash["unshipped"]
+        expect("sales by location", Counter(booked), Counter(cash))
