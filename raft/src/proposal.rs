@@ -6,6 +6,7 @@ use bytes::Bytes;
 use pygmy_storage::{
     disk::{Added, Since},
     model::{Applied, Author, Command, KeyClaim, Order},
+    query::Aftermath,
 };
 use serde::{Deserialize, Serialize};
 
@@ -47,6 +48,18 @@ pub struct Reply {
     pub applied: Applied,
     /// The orders that the outcome names, in the same order.
     pub orders: Vec<Arc<Order>>,
+    /// For a channel order. The leader reads it while the records are in the CPU's cache; a later
+    /// reader would often need a view, which makes `apply` copy what it changes. A member that has
+    /// forwarded the write gets none, and reads its own state.
+    #[serde(skip)]
+    pub aftermath: Option<Box<Aftermath>>,
+}
+
+impl From<Applied> for Reply {
+    /// A reply with nothing but the outcome.
+    fn from(applied: Applied) -> Self {
+        Self { applied, orders: Vec::new(), aftermath: None }
+    }
 }
 
 /// Why a write has no outcome.

@@ -205,8 +205,8 @@ impl<E: Environment> StateMachine<E> {
         let mut head = self.read_views.head()?;
         let applied = head.apply(entry, self.level, effects)?;
         self.title_bytes += head.apply_state.take_title_bytes(effects, &mut self.dirty);
-        let Some(applied) = applied.filter(|_| is_awaited) else { return Ok(None) };
-        let (applied, history) = (head.locate(applied), head.history.clone());
+        let Some((proposal, applied)) = applied.filter(|_| is_awaited) else { return Ok(None) };
+        let (applied, history) = (head.locate(&proposal, applied), head.history.clone());
         drop(head);
         Ok(applied.reply(&history))
     }

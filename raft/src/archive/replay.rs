@@ -155,7 +155,7 @@ impl Replay {
             self.head.apply_state.evict_packed(packed);
             self.bytes = 0;
         }
-        Ok(applied.map(|applied| applied.outcome))
+        Ok(applied.map(|(_, applied)| applied.outcome))
     }
 
     /// Writes the current state as a backup.

@@ -6,8 +6,9 @@ use openraft::EntryPayload;
 use pygmy_storage::{
     apply,
     disk::Level,
-    model::{Applied, Outcome, Proposal},
+    model::{Applied, Command, Outcome, Proposal},
     packed::History,
+    query::Aftermath,
     state::{Effects, OrderLocation},
 };
 
@@ -22,6 +23,7 @@ use crate::{
 pub(super) struct AppliedEntry {
     applied: Applied,
     orders: Vec<OrderLocation>,
+    aftermath: Option<Box<Aftermath>>,
 }
 
 impl AppliedEntry {
@@ -31,9 +33,10 @@ impl AppliedEntry {
     /// `None` if an order is unreadable. The state does not depend on it, so the node continues.
     /// The client gets an unknown outcome, and retries with the same key.
     pub(super) fn reply(self, history: &History) -> Option<Reply> {
-        let orders = self.orders.into_iter();
-        match orders.filter_map(|location| location.load(history).transpose()).collect() {
-            Ok(orders) => Some(Reply { applied: self.applied, orders }),
+        let Self { applied, orders, aftermath } = self;
+        match orders.into_iter().filter_map(|location| location.load(history).transpose()).collect()
+        {
+            Ok(orders) => Some(Reply { applied, orders, aftermath }),
             Err(error) => {
                 tracing::error!(%error, "cannot read the orders of a reply");
                 None
@@ -50,7 +53,7 @@ impl Head {
         entry: &Entry,
         known: Level,
         effects: &mut Effects,
-    ) -> io::Result<Option<Applied>> {
+    ) -> io::Result<Option<(Proposal, Applied)>> {
         let index = entry.log_id.index;
         let applied = match &entry.payload {
             EntryPayload::Normal(data) => {
@@ -59,7 +62,8 @@ impl Head {
                 if sabotage::active(sabotage::IGNORE_KEYS) {
                     proposal.key = None;
                 }
-                Some(apply::try_apply(&mut self.apply_state, index, &proposal, effects)?)
+                let applied = apply::try_apply(&mut self.apply_state, index, &proposal, effects)?;
+                Some((proposal, applied))
             }
             EntryPayload::Blank => {
                 apply::apply_blank(&mut self.apply_state, index);
@@ -77,8 +81,15 @@ impl Head {
     }
 
     /// Prepares the reply to the newest entry.
-    pub(super) fn locate(&self, applied: Applied) -> AppliedEntry {
-        AppliedEntry { orders: self.orders_of(&applied.outcome), applied }
+    pub(super) fn locate(&self, proposal: &Proposal, applied: Applied) -> AppliedEntry {
+        let aftermath = match &proposal.command {
+            Command::ChannelOrder(request) if !matches!(applied.outcome, Outcome::Rejected(_)) => {
+                let (state, channel) = (self.apply_state.state(), &proposal.author.channel);
+                Some(Box::new(state.aftermath(&applied, request.call.skus(), channel)))
+            }
+            _ => None,
+        };
+        AppliedEntry { orders: self.orders_of(&applied.outcome), applied, aftermath }
     }
 
     /// Finds the orders that an outcome names. The outcome itself holds only their numbers.

@@ -159,7 +159,7 @@ fn responses() -> Vec<(&'static str, PeerResponse<Tokio>)> {
     let not_leader = || NotLeader { leader: Some((2, member(2))) };
     let applied = Applied { index: 5, replayed: true, outcome: Outcome::Restocked(6) };
     let results = vec![
-        Ok(Reply { applied, orders: Vec::new() }),
+        Ok(Reply::from(applied)),
         Err(WriteError::NoLeader),
         Err(WriteError::NotLeader(not_leader())),
         Err(WriteError::LeadershipLost),

@@ -10,25 +10,29 @@ use axum::{
     extract::State,
     response::{IntoResponse, Response},
 };
-use http::{HeaderMap, StatusCode};
+use http::{HeaderMap, HeaderValue, StatusCode};
 use pygmy_client::api::{
     self, Consistency, LINES_MAX, QUANTITY_MAX, REFERENCE_BYTES_MAX,
     RESERVATION_TTL_SECONDS_DEFAULT, ReportStatus,
 };
 use pygmy_http::{
+    changed_items,
     endpoints::paths,
     problem::{ApiError, Code},
 };
-use pygmy_raft::proposal::Reply;
-use pygmy_storage::model::{
-    ChannelCall, ChannelOrder, Command, FullOrder, Outcome, Rejection, ReportedUnits, code_key,
+use pygmy_raft::{node::Freshness, proposal::Reply};
+use pygmy_storage::{
+    model::{
+        ChannelCall, ChannelOrder, Command, FullOrder, Outcome, Rejection, ReportedUnits, code_key,
+    },
+    query::Aftermath,
 };
+use serde::Serialize;
 
 use super::{
     amendments::changed_order,
     orderable::stock_after,
     orders::{check_customer_and_reference, is_seen},
-    reservations::with_changed_items,
 };
 use crate::{
     blocking::read_blocking,
@@ -83,8 +87,8 @@ pub(crate) async fn hold(
         named => named.clone().flatten(),
     };
     let deadline = Instant::now() + api.timeout(&headers).map_err(not_applied)?;
-    let skus = skus_of(&request);
-    let reply = api.write(&headers, Command::ChannelOrder(request)).await?;
+    let skus = request.call.skus();
+    let mut reply = api.write(&headers, Command::ChannelOrder(request)).await?;
     let mut shown = api::ChannelHoldResult::default();
     shown.reference = reference;
     shown.reservation = match &reply.applied.outcome {
@@ -96,9 +100,10 @@ pub(crate) async fn hold(
         }
         _ => return Ok(refused(&reply)),
     };
-    shown.stock = stock_after(&api, &headers, &reply, skus, deadline).await;
-    let response = with_write_headers(&reply, json_reply(StatusCode::OK, &shown));
-    Ok(with_changed_items(&api, &reply, response))
+    let aftermath = aftermath_of(&api, &headers, &mut reply, skus, deadline).await;
+    let changed = aftermath.as_ref().and_then(changed_items_of);
+    shown.stock = aftermath.and_then(|aftermath| stock_after(&api, aftermath));
+    Ok(success(&reply, &shown, changed))
 }
 
 /// `PUT /v1/channel-orders/{reference}`
@@ -131,29 +136,54 @@ pub(crate) async fn report(
 ) -> Result<Response, ApiError> {
     let request = parse_write(|| params.finish().and_then(|()| to_report(&reference, body?.0)))?;
     let deadline = Instant::now() + api.timeout(&headers).map_err(not_applied)?;
-    let skus = skus_of(&request);
-    let reply = api.write(&headers, Command::ChannelOrder(request)).await?;
+    let skus = request.call.skus();
+    let mut reply = api.write(&headers, Command::ChannelOrder(request)).await?;
     let (Outcome::Amended(id) | Outcome::ReportIgnored(id)) = reply.applied.outcome else {
         return Ok(refused(&reply));
     };
-    let mut shown = shown(&changed_order(&api, &reply, id, deadline).await?, reference);
+    let mut aftermath = aftermath_of(&api, &headers, &mut reply, skus, deadline).await;
+    let row = match aftermath.as_mut().and_then(|aftermath| aftermath.order.take()) {
+        Some(recent) => recent,
+        None => Box::pin(changed_order(&api, &reply, id, deadline)).await?,
+    };
+    let mut shown = shown(&row, reference);
     let is_whole = shown.unknown_skus.is_empty() && shown.lines.iter().all(|it| it.waiting == 0);
     shown.status = Some(match reply.applied.outcome {
         Outcome::ReportIgnored(_) => ReportStatus::Superseded,
         _ if is_whole => ReportStatus::Booked,
         _ => ReportStatus::BookedInPart,
     });
-    shown.stock = stock_after(&api, &headers, &reply, skus, deadline).await;
-    let response = with_write_headers(&reply, json_reply(StatusCode::OK, &shown));
-    Ok(with_changed_items(&api, &reply, response))
+    let changed = aftermath.as_ref().and_then(changed_items_of);
+    shown.stock = aftermath.and_then(|aftermath| stock_after(&api, aftermath));
+    Ok(success(&reply, &shown, changed))
 }
 
-/// The SKUs of a call; those of a hold in the order of its lines.
-fn skus_of(request: &ChannelOrder) -> Vec<String> {
-    match &request.call {
-        ChannelCall::Hold { lines, .. } => lines.iter().map(|(sku, _)| sku.clone()).collect(),
-        ChannelCall::Report { lines, .. } => lines.keys().cloned().collect(),
+/// `None` if this replica does not apply the write in time, which takes nothing from its success.
+async fn aftermath_of(
+    api: &Api,
+    headers: &HeaderMap,
+    reply: &mut Reply,
+    skus: Vec<String>,
+    deadline: Instant,
+) -> Option<Aftermath> {
+    api.await_fresh(Freshness::AtIndex(reply.applied.index), deadline).await.ok()?;
+    if let Some(of_leader) = reply.aftermath.take() {
+        return Some(*of_leader);
     }
+    let channel = api.author(headers).ok()?.channel;
+    api.node.peek(|state| state.aftermath(&reply.applied, skus, &channel)).ok()
+}
+
+fn changed_items_of(aftermath: &Aftermath) -> Option<HeaderValue> {
+    changed_items::encode(aftermath.changed_items.as_ref()?.iter().copied())
+}
+
+fn success(reply: &Reply, shown: &impl Serialize, changed: Option<HeaderValue>) -> Response {
+    let mut response = with_write_headers(reply, json_reply(StatusCode::OK, shown));
+    if let Some(items) = changed {
+        response.headers_mut().insert(changed_items::HEADER, items);
+    }
+    response
 }
 
 fn is_about_lines(why: &Rejection) -> bool {

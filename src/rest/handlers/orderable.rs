@@ -1,15 +1,14 @@
 //! `GET /v1/stock`: what a shop can sell, and the same in the replies to its holds and reports.
 
-use std::{collections::BTreeSet, sync::Arc, time::Instant};
+use std::sync::Arc;
 
 use axum::{extract::State, response::Response};
 use http::HeaderMap;
 use pygmy_client::api::{self, Consistency, QUANTITY_MAX, STOCK_SKUS_MAX};
 use pygmy_http::{endpoints::paths, problem::ApiError};
-use pygmy_raft::{node::Freshness, proposal::Reply};
 use pygmy_storage::{
     model::LogIndex,
-    query::{Orderable, StockCursor, add_texts},
+    query::{Aftermath, Orderable, StockCursor},
     state,
 };
 
@@ -22,9 +21,6 @@ use crate::{
     query::{Number, Text, query_parameters, text},
     since::{Cursor, Since, SinceQuery},
 };
-
-/// The freed items that the reply to a write shows. The list of changes has the others.
-const FREED_ITEMS_MAX: usize = 200;
 
 query_parameters! {
     /// The SKUs of a page, or the size of a page of changes.
@@ -113,39 +109,9 @@ fn take_skus(params: &mut Params) -> Option<Vec<String>> {
     Some(skus)
 }
 
-/// The stock after a hold or a report with these SKUs. `None` if this replica does not apply the
-/// write in time, which takes nothing from its success.
-pub(super) async fn stock_after(
-    api: &Api,
-    headers: &HeaderMap,
-    reply: &Reply,
-    mut skus: Vec<String>,
-    deadline: Instant,
-) -> Option<api::Stock> {
-    let (written, channel) = (reply.applied.index, api.author(headers).ok()?.channel);
-    api.await_fresh(Freshness::AtIndex(written), deadline).await.ok()?;
-    skus.sort_unstable();
-    skus.dedup();
-    let read = api.node.peek(|state| {
-        let mut found = state.orderable(&skus, &channel);
-        let freed = freed_texts(state, written, &found);
-        found.extend(state.orderable(&freed, &channel));
-        skus.extend(freed);
-        (index_of(state), found)
-    });
-    let (index, found) = read.ok()?;
-    Some(shown(skus, found, index, api.cluster_id().ok()?))
-}
-
-/// The texts of the items that an entry has changed, and that its request has not named.
-fn freed_texts(state: &state::State, entry: LogIndex, named: &[Orderable]) -> Vec<String> {
-    let named = BTreeSet::from_iter(named.iter().filter_map(|one| one.item));
-    let changed = state.items_changed_by(entry).into_iter().flatten();
-    let mut texts = BTreeSet::new();
-    for id in changed.filter(|id| !named.contains(id)).take(FREED_ITEMS_MAX) {
-        state.item(id).inspect(|item| add_texts(&mut texts, item, LogIndex::MAX));
-    }
-    texts.into_iter().collect()
+/// The stock after a hold or a report.
+pub(super) fn stock_after(api: &Api, aftermath: Aftermath) -> Option<api::Stock> {
+    Some(shown(aftermath.texts, aftermath.stock, aftermath.index, api.cluster_id().ok()?))
 }
 
 fn index_of(state: &state::State) -> LogIndex {

@@ -306,16 +306,13 @@ pub(super) async fn replace_lines(
 }
 
 /// Names the old and the new items of a reservation, for the cache of a facade.
-pub(super) fn with_changed_items(
+fn with_changed_items(
     api: &Api,
     Reply { applied, .. }: &Reply,
     mut response: Response,
 ) -> Response {
     let listed = match &applied.outcome {
         Outcome::Rejected(_) => None,
-        Outcome::Reservation(new) if new.index == applied.index => {
-            changed_items::encode(new.lines.iter().map(|line| line.item))
-        }
         _ => api
             .node
             .peek(|state| changed_items::encode(state.items_changed_by(applied.index)?))

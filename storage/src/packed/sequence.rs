@@ -120,7 +120,13 @@ impl<T: Clone> Sequence<T> {
     /// The number of the first row in memory for which `holds` is false. It must be true for all
     /// rows before that one and false for all after it.
     pub fn partition_point(&self, holds: impl Fn(&T) -> bool) -> u64 {
+        // Most searches are for the newest rows, which the CPU's cache still has.
+        const NEWEST_ROWS: u64 = 16;
         let (mut low, mut high) = (self.base, self.next());
+        let recent = high.saturating_sub(NEWEST_ROWS);
+        if self.get(recent).is_some_and(&holds) {
+            low = recent + 1;
+        }
         while low < high {
             let middle = low.midpoint(high);
             match self.get(middle).is_some_and(&holds) {
@@ -236,7 +242,9 @@ mod tests {
         assert_eq!(sequence.from(4990).count(), 10);
         assert_eq!(sequence.from(0).count(), 5000 - 3072);
         assert_eq!(sequence.from(9999).count(), 0);
-        assert_eq!(sequence.partition_point(|n| *n < 4321), 4321);
+        for first in 3072..5000 {
+            assert_eq!(sequence.partition_point(|n| *n < first), first);
+        }
         assert_eq!(sequence.partition_point(|_| false), 3072);
         assert_eq!(sequence.partition_point(|_| true), 5000);
         sequence.evict_packed(0, 0);

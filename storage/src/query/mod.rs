@@ -1,5 +1,6 @@
 //! Layer 6: reads from a [`View`]: a state together with its history.
 
+mod aftermath;
 mod channel_orders;
 mod erasure_parts;
 mod erasure_plan;
@@ -26,6 +27,7 @@ use std::sync::Arc;
 
 pub(crate) use self::orders::*;
 pub use self::{
+    aftermath::Aftermath,
     ledger::{LedgerCursor, LedgerPage, Movement, MovementReason},
     order_listing::{OrderFilter, OrderListing, OrderPage},
     orderable::{Orderable, StockCursor, StockPage, add_texts},

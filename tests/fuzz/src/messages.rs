@@ -64,9 +64,7 @@ pub(crate) fn seeds() -> Vec<Vec<u8>> {
         command: proposal.command.clone(),
         author: Default::default(),
     });
-    let replies = entries
-        .iter()
-        .map(|(_, applied)| Ok(Reply { applied: applied.clone(), orders: Vec::new() }));
+    let replies = entries.iter().map(|(_, applied)| Ok(Reply::from(applied.clone())));
     let not_leader = NotLeader { leader: Some((1, member.clone())) };
     let requests = [
         PeerRequest::<Tokio>::Propose(proposed.collect()),

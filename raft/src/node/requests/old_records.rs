@@ -94,8 +94,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
                 let _held = (lock, pin?);
                 let mut found = keys.replays(&given, now_ms)?.into_iter();
                 let applied = claims.iter().map(|claim| claim.and_then(|_| found.next()?));
-                let reply = |applied| Reply { applied, orders: Vec::new() };
-                with_orders(&view, applied.map(|applied| applied.map(reply)).collect())
+                with_orders(&view, applied.map(|applied| applied.map(Reply::from)).collect())
             })
         };
         Self::await_search(until, search).await

@@ -58,6 +58,16 @@ pub enum ChannelCall {
     Report { revision: u64, lines: BTreeMap<String, ReportedUnits>, is_baseline: bool },
 }
 
+impl ChannelCall {
+    /// Its SKUs; those of a hold in the order of its lines.
+    pub fn skus(&self) -> Vec<String> {
+        match self {
+            Self::Hold { lines, .. } => lines.iter().map(|(sku, _)| sku.clone()).collect(),
+            Self::Report { lines, .. } => lines.keys().cloned().collect(),
+        }
+    }
+}
+
 impl ChannelOrder {
     pub fn new(reference: String, call: ChannelCall) -> Self {
         let search = ReferenceSearch::default();
