@@ -10,14 +10,14 @@ use pygmy_http::{
     problem::{ApiError, Code},
 };
 use pygmy_storage::{
-    model::OrderLine,
+    model::{OrderId, OrderLine},
     query::{Day, SalesGroup, SalesQuery, SalesReport, View},
 };
 
 use super::journal::date;
 use crate::{
     blocking::{read_blocking, sum_sales},
-    extract::{self, Params},
+    extract::Params,
     handlers::locations::Located,
     node_api::Api,
     openapi,
@@ -34,6 +34,26 @@ query_parameters! {
     pub(super) Groups {
         /// What sales are grouped by, separated by commas. Default: `item`.
         BY: Text = text("by").with_schema(|| schema::list_of(&GROUPINGS)).form_field();
+    }
+}
+
+/// Where a page begins. Rows are sorted by their units, so all pages must add up the same orders.
+#[derive(Clone, Copy)]
+struct Cursor {
+    first: usize,
+    last_order: OrderId,
+}
+
+impl Cursor {
+    fn text(self) -> String {
+        format!("s{:x}-{:x}", self.first, self.last_order)
+    }
+
+    fn parse(text: &str) -> Option<Self> {
+        let (first, last_order) = text.strip_prefix('s')?.split_once('-')?;
+        let first = usize::from_str_radix(first, 16).ok()?;
+        let cursor = Self { first, last_order: OrderId::from_str_radix(last_order, 16).ok()? };
+        (cursor.text() == text).then_some(cursor)
     }
 }
 
@@ -67,15 +87,18 @@ pub(super) async fn get(
     Located(mut params): Located,
 ) -> Result<Response, ApiError> {
     let freshness = params.freshness(&headers, Consistency::Linearizable);
-    let (query, limit) = (query_of(&mut params), params.limit());
-    let first = params.cursor('s').map_or(0, |rows| rows.try_into().unwrap_or(usize::MAX));
+    let (mut query, limit) = (query_of(&mut params), params.limit());
+    let cursor = params.cursor_with(Cursor::parse);
     params.finish()?;
     let reply = api.read(freshness).await?;
+    let newest = reply.view.state.next_order_number() - 1;
+    let Cursor { first, last_order } = cursor.unwrap_or(Cursor { first: 0, last_order: newest });
+    query.last_order = last_order;
     let (SalesReport { mut groups, totals, channel_orders }, view) = report(&api, query).await?;
     let end = first.saturating_add(limit);
     let mut page = api::SalesReport::default();
     page.channel_orders = channel_orders;
-    page.next_cursor = extract::cursor('s', (end < groups.len()).then_some(end as u64));
+    page.next_cursor = (end < groups.len()).then(|| Cursor { first: end, last_order }.text());
     groups.truncate(end);
     let shown = Vec::from_iter(groups.into_iter().skip(first));
     (page.rows, page.totals) =
@@ -97,7 +120,17 @@ pub(super) fn query_of(params: &mut Params) -> SalesQuery {
     };
     let by_day = by_day.then(|| Box::new(day_of) as _);
     let groups_max = GROUPS_MAX;
-    SalesQuery { period_ms, source, by_item, by_channel, by_location, by_day, groups_max }
+    let last_order = OrderId::MAX;
+    SalesQuery {
+        period_ms,
+        last_order,
+        source,
+        by_item,
+        by_channel,
+        by_location,
+        by_day,
+        groups_max,
+    }
 }
 
 /// A report of the newest state, with that state. The sums of sales cannot go back to the state of

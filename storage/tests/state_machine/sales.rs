@@ -14,6 +14,7 @@ use super::{Machine, at, cancel, order, plain_order, put};
 pub(super) fn everything() -> SalesQuery {
     SalesQuery {
         period_ms: 0..u64::MAX,
+        last_order: u64::MAX,
         source: SourceFilter::default(),
         by_item: false,
         by_channel: false,

@@ -11,6 +11,8 @@ pub type Day = (i16, i8, i8);
 /// The facts that a report adds up, and what it groups them by besides their currency.
 pub struct SalesQuery {
     pub period_ms: Range<LogTimeMs>,
+    /// Later orders are left out.
+    pub last_order: OrderId,
     /// Its location is the one that the units have left.
     pub source: SourceFilter,
     pub by_item: bool,

@@ -177,7 +177,10 @@ impl<'a> Adder<'a> {
             let lines;
             (lines, later_lines) = later_lines.split_at_checked(count).ok_or_else(damage)?;
             let time_ms = start_ms.saturating_add(event.time_ms.into());
-            if !matching[event.label] || !self.query.period_ms.contains(&time_ms) {
+            let order = piece.first_order.saturating_add(event.order);
+            let is_asked =
+                self.query.period_ms.contains(&time_ms) && order <= self.query.last_order;
+            if !matching[event.label] || !is_asked {
                 continue;
             }
             let day = self.query.by_day.as_ref().map(|day_of| day_of(time_ms));
@@ -185,7 +188,7 @@ impl<'a> Adder<'a> {
             if selected.last.0 != day {
                 selected.last = (day, self.cell(selected.heading, day));
             }
-            let (cell, order) = (selected.last.1, piece.first_order.saturating_add(event.order));
+            let cell = selected.last.1;
             let row = (!self.query.by_item).then_some(cell);
             for cell in [Some(selected.total), selected.channel_orders, row].into_iter().flatten() {
                 self.add(cell, label, order, event);
