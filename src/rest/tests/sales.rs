@@ -7,7 +7,7 @@ use super::{
     edits::assert_consistent,
     facts::{minutes_ago, of, table, till},
     locations::lamps,
-    shipping::{ok, patch},
+    shipping::{count, ok, patch},
 };
 use crate::fixtures::store::{Store, get, post, put, request};
 
@@ -57,6 +57,41 @@ async fn pages_and_export_have_all_rows() {
     let rows: Vec<_> = file.text().lines().collect();
     assert_eq!((rows.len(), rows[1]), (5, ",web,1,,Title 1,4,1,3.60,-0.90,2.70,0.00,,2,5,"));
     store.get("/v1/sales?by=colour").await.problem(Code::Malformed, None);
+}
+
+#[tokio::test]
+async fn sale_between_pages_moves_no_row() {
+    let store = week().await;
+    ok(&store, count(2, 20)).await;
+    let first = ok(&store, get("/v1/sales?limit=1")).await;
+    assert_eq!(table(&first["rows"], "item sold"), ["1 6"]);
+    ok(&store, post("/v1/orders", &json!({ "lines": [{ "item": 2, "quantity": 9 }] }))).await;
+    let cursor = first["next_cursor"].as_str().unwrap();
+    let second = ok(&store, get(&format!("/v1/sales?limit=1&cursor={cursor}"))).await;
+    assert_eq!(table(&second["rows"], "item sold"), ["2 1"]);
+    assert_eq!(second["totals"], first["totals"]);
+}
+
+/// The first stock of an item lacks these units, so the ledger has no sale of them.
+#[tokio::test]
+async fn sale_before_its_item_counts() {
+    let store = Store::start().await;
+    let send = async |reference: &str, revision: u64, restocked: u64, is_baseline: bool| {
+        let lines = json!([{ "sku": "NEW", "quantity": 2, "shipped": 2, "restocked": restocked }]);
+        let body = json!({ "revision": revision, "lines": lines, "baseline": is_baseline });
+        ok(&store, put(&format!("/v1/channel-orders/{reference}"), &body)).await;
+    };
+    send("shop:old", 1, 0, true).await;
+    send("shop:new", 1, 0, false).await;
+    let item = json!({ "title": "N", "topic": "T", "sku": "NEW", "price_cents": 5, "stock": 50 });
+    ok(&store, put("/v1/items/45", &item)).await;
+    // A repeated report books what the background task may not have booked yet.
+    send("shop:old", 1, 0, true).await;
+    send("shop:new", 1, 0, false).await;
+    assert_eq!(report(&store, "location=main").await, ["45 null 2 0 0 50"]);
+    send("shop:new", 2, 1, false).await;
+    assert_eq!(report(&store, "").await, ["45 null 2 1 0 51"]);
+    assert_consistent(&store);
 }
 
 /// The journal has the day of the booking, and so cannot give the orders of a past week.

@@ -108,6 +108,35 @@ pub struct ReportedLine {
     /// if the item has lost them.
     #[serde(with = "Since::<16>")]
     pub(crate) other_codes: Vec<Arc<str>>,
+    #[serde(with = "Since::<17>")]
+    pub(crate) early: EarlySale,
+}
+
+/// The units that had left under an unknown SKU, whose item was then created with its stock. They
+/// are part of the line's baseline, so the ledger has no sale of them, but they were sold.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct EarlySale {
+    pub(crate) sold: u32,
+    pub(crate) returned: u32,
+}
+
+impl EarlySale {
+    /// Adds the shipped units of a SKU beyond those of the order's own baseline.
+    pub(crate) fn add(&mut self, UnknownUnits { units, baseline }: UnknownUnits) {
+        let beyond =
+            |all: u64, old: u64| u32::try_from(all.saturating_sub(old)).unwrap_or(u32::MAX);
+        self.sold = self.sold.saturating_add(beyond(units.shipped, baseline.shipped));
+        self.take_back(beyond(units.restocked, baseline.restocked).into());
+    }
+
+    pub(crate) fn take_back(&mut self, units: u64) {
+        let units = u32::try_from(units).unwrap_or(u32::MAX);
+        self.returned = self.sold.min(self.returned.saturating_add(units));
+    }
+
+    pub(crate) fn gone(self) -> u64 {
+        self.sold.saturating_sub(self.returned).into()
+    }
 }
 
 impl ReportedLine {

@@ -8,7 +8,9 @@ use super::{
 };
 use crate::{
     apply::sales::orders::{SHORT_LINES_MAX, check_text_bytes},
-    disk::level::{CORRECTED_UNKNOWN_SKUS, OLD_LINES, ONE_MEANING, PLACED_UNKNOWN_SKUS, STOCKROOM},
+    disk::level::{
+        CORRECTED_UNKNOWN_SKUS, EARLY_SALES, OLD_LINES, ONE_MEANING, PLACED_UNKNOWN_SKUS, STOCKROOM,
+    },
     model::{
         ChannelOrder, DatedLines, GoneUnits, Item, LogTimeMs, OpenLine, OrderLine, Rejection,
         Report, ReportedLine, ReportedUnits, UnknownUnits, WrongState, code_key,
@@ -92,6 +94,7 @@ impl Moves {
         line.sold.quantity = line.sold.quantity.max(new.quantity);
         let arrived = line.baseline.saturating_sub(new.gone());
         line.baseline -= arrived;
+        line.early.take_back(arrived);
         let restocked = new.restocked.saturating_sub(old.restocked + arrived);
         let resold = (old.restocked + arrived).saturating_sub(new.restocked);
         let rise_and_fall = |old: u64, new: u64| (new.saturating_sub(old), old.saturating_sub(new));
@@ -257,8 +260,11 @@ fn resolve(
             }
         }
         // The first stock of a new item does not have the units that had left before.
-        let before =
-            if item.has_first_stock_after(last.index) { earlier.units } else { earlier.baseline };
+        let has_first_stock = item.has_first_stock_after(last.index);
+        let before = if has_first_stock { earlier.units } else { earlier.baseline };
+        if has_first_stock && state.level() >= EARLY_SALES {
+            line.early.add(earlier);
+        }
         line.units.add(before.finished());
         line.baseline += before.gone();
         // A counted item that needs no shipment, such as a ticket, leaves at its sale.

@@ -70,6 +70,8 @@ pub(super) fn visit_shares(row: &FullOrder, moves: &[Move], visit: &mut dyn FnMu
     for line in report.iter().flat_map(|report| &report.lines) {
         if line.sold.is_untracked && moves.iter().all(|one| one.item != line.sold.item) {
             divider.untracked(line);
+        } else if line.early.sold > 0 {
+            divider.early(line);
         }
     }
     if !row.returns().is_empty() || row.cancellation.is_some() {
@@ -115,14 +117,38 @@ impl Divider<'_, '_> {
     }
 
     /// A line of a channel order without rows in the ledger. It has the time of its order.
-    fn untracked(&mut self, ReportedLine { sold, units, index, baseline, .. }: &ReportedLine) {
+    fn untracked(&mut self, line: &ReportedLine) {
+        let ReportedLine { sold, units, index, baseline, early, .. } = line;
         let (source, at_ms) = (&self.order.source, self.order.placed_ms);
-        let own = units.quantity.saturating_sub(*baseline);
+        let own = units.quantity.saturating_sub(baseline.saturating_sub(early.gone()));
         for (purpose, units) in
             [(Purpose::Sale, own), (return_at(source, at_ms), units.restocked.min(own))]
         {
             let part = Part { line: Some(sold), index: *index, units, money: Money::default() };
             self.divide(Fact { source, at_ms, purpose }, part);
+        }
+    }
+
+    /// Units that had left before their item was created. Their returns have the same time.
+    fn early(&mut self, ReportedLine { sold, index, early, gone, dated, .. }: &ReportedLine) {
+        let (order, source) = (self.order, &self.order.source);
+        let parcels = dated.iter().filter_map(|(at, _)| at.happened_ms);
+        let time_ms = parcels.fold(source.time(order.placed_ms), LogTimeMs::min);
+        let named = gone.iter().max_by_key(|(_, units)| **units).map(|(name, _)| name);
+        for (is_refund, units) in [(false, early.sold), (true, early.returned)] {
+            if units > 0 {
+                (self.visit)(Share {
+                    order,
+                    line: Some(sold),
+                    index: *index,
+                    time_ms,
+                    source,
+                    location: Some(named.unwrap_or_else(|| source.shelf())),
+                    is_refund,
+                    units: units.into(),
+                    money: Money::default(),
+                });
+            }
         }
     }
 
