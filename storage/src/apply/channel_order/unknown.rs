@@ -9,10 +9,10 @@ use std::{collections::BTreeMap, sync::Arc};
 use super::{Known, Reported, reuse::is_other_order};
 use crate::{
     apply::sales::reservations::still_held,
-    disk::level::{CORRECTED_UNKNOWN_SKUS, OWN_ROOM, SENDERS},
+    disk::level::{CORRECTED_UNKNOWN_SKUS, EARLY_SALES, OWN_ROOM, SENDERS},
     model::{
-        ChannelCall, ChannelOrder, DismissedSkus, Item, Order, OrderId, Outcome, Rejection, Report,
-        ReportedUnits, Source, UnknownLine, UnknownSale, UnknownStep, UnknownUnits,
+        ChannelCall, ChannelOrder, DismissedSkus, Growth, Item, Order, OrderId, Outcome, Rejection,
+        Report, ReportedUnits, Source, UnknownLine, UnknownSale, UnknownStep, UnknownUnits,
     },
     state::State,
 };
@@ -186,7 +186,34 @@ fn book_steps(
             report_again(state, order, &last, &lines, &step.source)?;
         }
     }
+    if state.level() >= EARLY_SALES && found.values().any(|one| one.before_item.is_some()) {
+        let booked = stored(state)?;
+        note_early_sales(state, order.id, booked, &first, found);
+    }
     Ok(())
+}
+
+/// The steps have booked the units from before an item as a baseline. The report of sales must tell
+/// them from the order's own baseline, which the report from before the steps has.
+fn note_early_sales(
+    state: &mut State,
+    order: OrderId,
+    mut booked: Report,
+    before_steps: &Report,
+    found: &BTreeMap<&str, Found>,
+) {
+    for (sku, one) in found {
+        let item = state.item_of_reported(sku).map(|item| item.id);
+        let line = booked.lines.iter_mut().find(|line| Some(line.sold.item) == item);
+        let (Some(line), Some(units)) = (line, one.before_item) else { continue };
+        let baseline = before_steps.unknown.get(*sku).map(|it| it.baseline).unwrap_or_default();
+        line.early.add(UnknownUnits { units, baseline });
+        // A later step may have brought some of them back.
+        line.early.take_back(line.early.gone().saturating_sub(line.baseline));
+    }
+    let mut amendment = state.orders.amendment_of(order);
+    amendment.growth = Some(Arc::new(Growth::Reported(booked)));
+    state.amend(amendment);
 }
 
 /// Books these lines under the revision of the last report.
