@@ -121,6 +121,28 @@ fn new_item_has_no_sales_of_its_namesake() {
 }
 
 #[test]
+fn money_of_item_may_exceed_64_bits() {
+    let (mut m, price) = (Machine::latest(), u64::MAX / 8);
+    m.run(put(1, price, 10));
+    (0..10).for_each(|_| drop(m.run(order(&[(1, 1)]))));
+    let sums = of_first_item(&m.view());
+    assert_eq!((sums.sold, sums.sales_cents), (10, 10 * i128::from(price)));
+}
+
+/// In a catalog of two items, the numbers 1 and 5 lead to the same slot.
+#[test]
+fn items_that_share_slot_keep_their_sums() {
+    let mut m = Machine::latest();
+    for command in [put(1, 100, 10), put(5, 7, 10), order(&[(5, 3), (1, 2)]), order(&[(1, 4)])] {
+        m.run(command);
+    }
+    let query = SalesQuery { by_item: true, ..everything() };
+    let groups = m.view().sales_report(&query).unwrap().unwrap().groups;
+    let rows = groups.iter().filter_map(|it| Some((it.item?, it.sums.sold, it.sums.sales_cents)));
+    assert_eq!(Vec::from_iter(rows), [(1, 6, 600), (5, 3, 21)]);
+}
+
+#[test]
 fn older_view_gets_no_newer_sums() {
     let mut m = summed_store();
     let older = m.view();

@@ -113,7 +113,7 @@ impl SalesSums {
 }
 
 impl SalesGroup {
-    pub(super) fn rank(&self) -> impl Ord {
+    pub(super) fn rank(&self) -> impl Ord + use<> {
         (self.day, self.item.is_none(), Reverse(self.sums.sold), self.item)
     }
 

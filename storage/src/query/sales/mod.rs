@@ -12,12 +12,14 @@
 //! | `shares.rs` | divides the units and the money of an order |
 //! | `piece.rs` | encodes the shares that one chunk has in one week |
 //! | `sums.rs` | derives a chunk again when one of its orders has changed |
-//! | `report.rs`, `item_sums.rs` | add up the pieces of a period into the rows of `groups.rs` |
+//! | `report.rs`, `item_*.rs` | add up the pieces of a period into the rows of `groups.rs` |
 //!
 //! A piece keeps the exact time of each fact, so it serves every period and time zone.
 
 mod groups;
+mod item_slots;
 mod item_sums;
+mod item_tally;
 mod moves;
 mod piece;
 mod places;

@@ -22,7 +22,7 @@ impl View {
     pub fn sales_report(&self, query: &SalesQuery) -> Result<Option<SalesReport>> {
         let _turn = self.history.sales.take_turn();
         self.update_sales_in_turn()?;
-        let mut items = ItemSums::default();
+        let mut items = ItemSums::new(self);
         loop {
             let mut adder = Adder::new(query, items);
             if let Some(numbers) = piece::numbers_in(&query.period_ms) {
@@ -38,7 +38,7 @@ impl View {
                 Ok(report) => {
                     return Ok(Some(report).filter(|it| it.groups.len() <= query.groups_max));
                 }
-                Err(with_reused_numbers) => items = with_reused_numbers,
+                Err(with_reused_numbers) => items = *with_reused_numbers,
             }
         }
     }
@@ -195,7 +195,9 @@ impl<'a> Adder<'a> {
             }
             pending.extend(lines.iter().map(|line| PendingLine { line, label, cell, order }));
         }
-        self.items.add(&pending, piece.first_index);
+        if needs_lines {
+            self.items.add(pending, piece.first_index);
+        }
         Ok(())
     }
 
@@ -210,7 +212,7 @@ impl<'a> Adder<'a> {
     }
 
     /// Errors: those of [`ItemSums::finish`].
-    fn finish(self, view: &View) -> Result<SalesReport, ItemSums> {
+    fn finish(self, view: &View) -> Result<SalesReport, Box<ItemSums>> {
         let mut headings = Vec::from_iter(self.headings);
         headings.sort_unstable_by_key(|(_, position)| *position);
         let group_of = |Cell { heading, day, sums, .. }: &Cell| {
@@ -228,9 +230,11 @@ impl<'a> Adder<'a> {
             }
         }
         for groups in [&mut report.groups, &mut report.totals] {
-            groups.sort_unstable_by(|one, other| {
-                one.rank().cmp(&other.rank()).then_with(|| one.texts().cmp(&other.texts()))
-            });
+            // Groups are large, and this sort moves each one only once.
+            groups.sort_by_cached_key(SalesGroup::rank);
+            for equal in groups.chunk_by_mut(|one, next| one.rank() == next.rank()) {
+                equal.sort_unstable_by(|one, other| one.texts().cmp(&other.texts()));
+            }
         }
         Ok(report)
     }
