@@ -94,6 +94,72 @@ async fn sale_before_its_item_counts() {
     assert_consistent(&store);
 }
 
+/// A system that joins reports an older order as a baseline, and then its return.
+#[tokio::test]
+async fn returned_baseline_of_untracked_item_is_no_sale() {
+    let store = Store::start().await;
+    let item =
+        json!({ "title": "A", "topic": "A", "sku": "W", "price_cents": 1, "track_stock": false });
+    ok(&store, put("/v1/items/45", &item)).await;
+    let send = async |revision: u64, units: u64, restocked: u64| {
+        let line =
+            json!({ "sku": "W", "quantity": units, "shipped": units, "restocked": restocked });
+        let body = json!({ "revision": revision, "lines": [line], "baseline": true });
+        ok(&store, put("/v1/channel-orders/shop:old", &body)).await;
+        report(&store, "").await
+    };
+    assert_eq!(send(1, 3, 1).await, [""; 0]);
+    assert_eq!(send(2, 3, 2).await, [""; 0]);
+    assert_eq!(send(3, 3, 0).await, [""; 0]);
+    assert_eq!(send(4, 5, 2).await, ["45 null 2 0 0 null"]);
+    assert_eq!(send(5, 5, 4).await, ["45 null 2 1 0 null"]);
+    assert_consistent(&store);
+}
+
+#[tokio::test]
+async fn later_report_keeps_sale_of_deleted_item() {
+    for (field, value) in [("track_stock", json!(false)), ("stock", json!(50))] {
+        let store = Store::start().await;
+        let create = async |title: &str| {
+            let item =
+                json!({ "title": title, "topic": "A", "sku": "W", "price_cents": 1, field: value });
+            ok(&store, put("/v1/items/45", &item)).await;
+        };
+        let send = async |revision: u64, units: u64| {
+            let line = json!({ "sku": "W", "quantity": units, "shipped": units });
+            let body = json!({ "revision": revision, "lines": [line] });
+            ok(&store, put("/v1/channel-orders/shop:1", &body)).await;
+            table(&ok(&store, get("/v1/sales")).await["rows"], "item sku title sold")
+        };
+        create("A").await;
+        assert_eq!(send(1, 4).await, ["45 W A 4"]);
+        assert_eq!(store.send(request("DELETE", "/v1/items/45")).await.status, 204);
+        assert_eq!(send(2, 4).await, ["45 W A 4"]);
+        create("B").await;
+        assert_eq!(send(3, 5).await, ["45 W A 4", "45 W B 1"]);
+        assert_consistent(&store);
+    }
+}
+
+/// The line becomes a new one, which books the units that are still open.
+#[tokio::test]
+async fn sale_stays_when_its_item_begins_to_count() {
+    let store = Store::start().await;
+    let item =
+        json!({ "title": "A", "topic": "A", "sku": "W", "price_cents": 1, "track_stock": false });
+    ok(&store, put("/v1/items/45", &item)).await;
+    let send = async |revision: u64, shipped: u64| {
+        let line = json!({ "sku": "W", "quantity": 4, "shipped": shipped });
+        let body = json!({ "revision": revision, "lines": [line] });
+        ok(&store, put("/v1/channel-orders/shop:1", &body)).await;
+        table(&ok(&store, get("/v1/sales")).await["rows"], "item sold")
+    };
+    assert_eq!(send(1, 3).await, ["45 4"]);
+    ok(&store, patch("/v1/items/45", &json!({ "track_stock": true }))).await;
+    assert_eq!(send(2, 4).await, ["45 4"]);
+    assert_consistent(&store);
+}
+
 /// The journal has the day of the booking, and so cannot give the orders of a past week.
 #[tokio::test]
 async fn orders_count_at_time_of_sale() {

@@ -171,8 +171,11 @@ pub(crate) const FORMER_CODES: Level = Level(17);
 pub const PRODUCTION_SETTINGS: Level = Level(17);
 /// The transfer that corrects a report names its order, and is no paper.
 pub(crate) const CORRECTIONS_OF_ORDERS: Level = Level(17);
-/// A line of a channel order keeps the units that it had shipped before its item was created.
+/// A line of a channel order keeps the units that it had shipped before its item was created, and
+/// for an item without stock those of its baseline.
 pub(crate) const EARLY_SALES: Level = Level(17);
+/// A channel order keeps the line of a deleted item for the report of sales.
+pub(crate) const FORMER_LINES: Level = Level(17);
 /// The state database has the sums of sales.
 pub const STORED_SALES: Level = Level(17);
 /// The summaries of the ledger have its shelves, and its papers by kind and location.

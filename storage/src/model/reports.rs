@@ -7,7 +7,7 @@ use std::{collections::BTreeMap, sync::Arc};
 
 use serde::{Deserialize, Serialize};
 
-use super::{LogIndex, LogTimeMs, OrderLine, Spot};
+use super::{ItemId, LogIndex, LogTimeMs, OrderLine, Spot};
 use crate::disk::Since;
 
 /// The numbers of one SKU in a report.
@@ -77,9 +77,26 @@ pub struct Report {
     /// When its own system first used the reference.
     #[serde(with = "Since::<16>")]
     pub created_ms: Option<u64>,
+    /// The lines of items that were deleted, or have begun to count their units, oldest first. Only
+    /// the report of sales reads them.
+    #[serde(with = "Since::<17>")]
+    pub(crate) former: Vec<ReportedLine>,
 }
 
 impl Report {
+    /// As many as one request has.
+    pub(crate) const FORMER_LINES_MAX: usize = 1000;
+
+    /// The former lines, and then the present ones.
+    pub(crate) fn all_lines(&self) -> impl DoubleEndedIterator<Item = &ReportedLine> + Clone {
+        self.former.iter().chain(&self.lines)
+    }
+
+    /// The line that an item number had at a log index.
+    pub(crate) fn line_at(&self, item: ItemId, index: LogIndex) -> Option<&ReportedLine> {
+        self.all_lines().rfind(|line| line.sold.item == item && line.index <= index)
+    }
+
     /// The SKUs for which nothing was booked.
     pub fn unknown_skus(&self) -> impl Iterator<Item = &str> {
         self.unknown.keys().map(|sku| &**sku)
@@ -110,6 +127,9 @@ pub struct ReportedLine {
     pub(crate) other_codes: Vec<Arc<str>>,
     #[serde(with = "Since::<17>")]
     pub(crate) early: EarlySale,
+    /// For an item without stock, the shipped units of its baseline, also those that are back.
+    #[serde(with = "Since::<17>")]
+    pub(crate) baseline_shipped: u32,
 }
 
 /// The units that had left under an unknown SKU, whose item was then created with its stock. They

@@ -9,7 +9,8 @@ use super::{
 use crate::{
     apply::sales::orders::{SHORT_LINES_MAX, check_text_bytes},
     disk::level::{
-        CORRECTED_UNKNOWN_SKUS, EARLY_SALES, OLD_LINES, ONE_MEANING, PLACED_UNKNOWN_SKUS, STOCKROOM,
+        CORRECTED_UNKNOWN_SKUS, EARLY_SALES, FORMER_LINES, OLD_LINES, ONE_MEANING,
+        PLACED_UNKNOWN_SKUS, STOCKROOM,
     },
     model::{
         ChannelOrder, DatedLines, GoneUnits, Item, LogTimeMs, OpenLine, OrderLine, Rejection,
@@ -226,7 +227,7 @@ fn resolve(
 ) -> (Report, Vec<Wanted>) {
     let mut report = Report { index: state.index(), ..Report::default() };
     report.lines.reserve_exact(last.lines.len().max(reported.len()));
-    let unknown = keep_lines(state, last, &mut report.lines);
+    let unknown = keep_lines(state, last, &mut report);
     let mut wanted = vec![Wanted::default(); report.lines.len()];
     let mut positions: BTreeMap<_, _> =
         report.lines.iter().enumerate().map(|(at, line)| (line.sold.item, at)).collect();
@@ -265,6 +266,10 @@ fn resolve(
         if has_first_stock && state.level() >= EARLY_SALES {
             line.early.add(earlier);
         }
+        if line.sold.is_untracked && state.level() >= EARLY_SALES {
+            let shipped = u32::try_from(before.shipped).unwrap_or(u32::MAX);
+            line.baseline_shipped = line.baseline_shipped.saturating_add(shipped);
+        }
         line.units.add(before.finished());
         line.baseline += before.gone();
         // A counted item that needs no shipment, such as a ticket, leaves at its sale.
@@ -290,9 +295,10 @@ fn resolve(
 fn keep_lines(
     state: &State,
     last: &Report,
-    kept: &mut Vec<ReportedLine>,
+    report: &mut Report,
 ) -> BTreeMap<Arc<str>, UnknownUnits> {
     let mut all = last.unknown.clone();
+    report.former.clone_from(&last.former);
     for line @ ReportedLine { sold, units, index, .. } in &last.lines {
         if state
             .item_since(sold.item, *index)
@@ -300,8 +306,11 @@ fn keep_lines(
         {
             let unknown = UnknownUnits { units: *units, baseline: *units };
             all.extend(sold.sku().map(|sku| (sku.into(), unknown)));
+            if state.level() >= FORMER_LINES && report.former.len() < Report::FORMER_LINES_MAX {
+                report.former.push(line.clone());
+            }
         } else if units.quantity > 0 || last.lines.len() <= SHORT_LINES_MAX {
-            kept.push(line.clone());
+            report.lines.push(line.clone());
         }
     }
     all

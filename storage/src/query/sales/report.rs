@@ -52,11 +52,14 @@ impl View {
         let (mut lines, mut amendments) = (vec![None; groups.len()], AmendmentReader::new(self));
         for (GoneItem { title_hash: hash, order }, at) in gone {
             let Some(record) = self.order(order)? else { continue };
-            let order = FullOrder::new(record, amendments.get(order)?, None).order;
+            let FullOrder { order, amendment, .. } =
+                FullOrder::new(record, amendments.get(order)?, None);
+            let report = amendment.as_ref().and_then(|amendment| amendment.report());
+            let former = report.iter().flat_map(|report| &report.former).map(|line| &line.sold);
             let is_its = |line: &&OrderLine| {
                 Some(line.item) == groups[at].item && title_hash(&line.title) == hash
             };
-            lines[at] = order.lines.iter().find(is_its).cloned();
+            lines[at] = order.lines.iter().chain(former).find(is_its).cloned();
         }
         Ok(lines)
     }

@@ -7,7 +7,8 @@ use super::{
     places::{Places, Purpose},
 };
 use crate::model::{
-    FullOrder, LogIndex, LogTimeMs, Money, Order, OrderLine, ReportedLine, Sale, Source,
+    FullOrder, LogIndex, LogTimeMs, Money, Order, OrderLine, Report, ReportedLine, ReportedUnits,
+    Sale, Source,
 };
 
 /// What one line has at one location in a sale or a refund. All shares add up to the journal.
@@ -61,18 +62,14 @@ pub(super) fn visit_shares(row: &FullOrder, moves: &[Move], visit: &mut dyn FnMu
     for one in row.amendment.iter().flat_map(|amendment| amendment.additions()) {
         divider.sale(&one.as_order(record), &one.source, one.at_ms);
     }
+    let report = row.amendment.as_ref().and_then(|amendment| amendment.report());
     for one in moves {
         if let MoveKind::Reported(reported) = &one.kind {
-            divider.reported(one, reported);
+            divider.reported(report, one, reported);
         }
     }
-    let report = row.amendment.as_ref().and_then(|amendment| amendment.report());
-    for line in report.iter().flat_map(|report| &report.lines) {
-        if line.sold.is_untracked && moves.iter().all(|one| one.item != line.sold.item) {
-            divider.untracked(line);
-        } else if line.early.sold > 0 {
-            divider.early(line);
-        }
+    if let Some(report) = report {
+        divider.without_moves(report, moves);
     }
     if !row.returns().is_empty() || row.cancellation.is_some() {
         let sale = row.sale();
@@ -98,9 +95,12 @@ impl Divider<'_, '_> {
         }
     }
 
-    fn reported(&mut self, one: &Move, Reported { units, step, index, at_ms, source }: &Reported) {
+    fn reported(&mut self, report: Option<&Report>, one: &Move, reported: &Reported) {
+        let Reported { units, step, index, at_ms, source } = reported;
+        let booked = report.and_then(|report| report.line_at(one.item, *index));
+        let listed = || self.order.lines.iter().find(|line| line.item == one.item);
         let dropped;
-        let line = match self.order.lines.iter().find(|line| line.item == one.item) {
+        let line = match booked.map(|line| &line.sold).or_else(listed) {
             Some(line) => line,
             None => {
                 dropped = OrderLine { item: one.item, ..OrderLine::default() };
@@ -116,14 +116,37 @@ impl Divider<'_, '_> {
         self.divide(Fact { source, at_ms: *at_ms, purpose }, part);
     }
 
-    /// A line of a channel order without rows in the ledger. It has the time of its order.
-    fn untracked(&mut self, line: &ReportedLine) {
-        let ReportedLine { sold, units, index, baseline, early, .. } = line;
+    /// The units of a channel order that have no rows in the ledger.
+    fn without_moves(&mut self, report: &Report, moves: &[Move]) {
+        for (at, line) in report.all_lines().enumerate() {
+            let is_own = |one: &Move| {
+                let MoveKind::Reported(Reported { index, .. }) = one.kind else { return false };
+                one.item == line.sold.item
+                    && report.line_at(one.item, index).is_some_and(|own| own.index == line.index)
+            };
+            if line.sold.is_untracked && !moves.iter().any(is_own) {
+                // A later line of its SKU has booked the units that were still open.
+                let mut later = report.all_lines().skip(at + 1);
+                let is_continued =
+                    at < report.former.len() && later.any(|it| it.sold.sku() == line.sold.sku());
+                self.untracked(line, if is_continued { line.units.finished() } else { line.units });
+            } else if line.early.sold > 0 {
+                self.early(line);
+            }
+        }
+    }
+
+    /// A line of an item without stock. It has the time of its order.
+    fn untracked(&mut self, line: &ReportedLine, units: ReportedUnits) {
+        let ReportedLine { sold, index, baseline, baseline_shipped, early, .. } = line;
         let (source, at_ms) = (&self.order.source, self.order.placed_ms);
-        let own = units.quantity.saturating_sub(baseline.saturating_sub(early.gone()));
-        for (purpose, units) in
-            [(Purpose::Sale, own), (return_at(source, at_ms), units.restocked.min(own))]
-        {
+        // The first returns are those of the baseline. Below level 17, a line knows only how much
+        // of its baseline is still gone.
+        let old_shipped = u64::from(baseline_shipped.saturating_sub(early.sold));
+        let old_gone = baseline.saturating_sub(early.gone());
+        let own = units.quantity.saturating_sub(old_shipped.max(old_gone));
+        let returned = units.restocked.saturating_sub(old_shipped).min(own);
+        for (purpose, units) in [(Purpose::Sale, own), (return_at(source, at_ms), returned)] {
             let part = Part { line: Some(sold), index: *index, units, money: Money::default() };
             self.divide(Fact { source, at_ms, purpose }, part);
         }
