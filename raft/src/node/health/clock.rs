@@ -11,7 +11,8 @@
 //!    time that the steady clocks of a majority of all voters have reached, and back to one that
 //!    those of a majority have not passed. If all answer, that is their median. So a minority of
 //!    wrong clocks has no effect, whichever members are unreachable. The monotonic clock only
-//!    bridges the time between two surveys, and the next one takes back what it has gained.
+//!    bridges the time between two surveys, and the next one takes back what it has gained. So a
+//!    member that was cut off gives no entry a time before its next survey of a majority.
 //! 3. The times of entries never fall. If they are far ahead of the estimate, log time continues
 //!    with that *lead*, so that timeouts keep their length. The lead shrinks by [`SLOWDOWN`].
 //!    If the estimate jumps forward instead, timeouts keep their length because the leader puts a
@@ -74,9 +75,22 @@ impl<E: Environment> LogClock<E> {
 
     /// The log time, at least that of the newest entry, `applied_ms`. `None` until the members'
     /// clocks were compared.
+    pub(super) fn estimate_ms(&self, applied_ms: u64) -> Option<u64> {
+        let (clocks, now) = self.read();
+        Some(clocks.estimate?.log_time(now, applied_ms).now_ms)
+    }
+
+    /// The same for an entry. Also `None` while the estimate is stale.
     pub(super) fn now(&self, applied_ms: u64) -> Option<LogTime> {
         let (clocks, now) = self.read();
-        Some(clocks.estimate?.log_time(now, applied_ms))
+        Some(clocks.estimate.filter(|_| !clocks.is_stale)?.log_time(now, applied_ms))
+    }
+
+    /// Follows a survey that too few voters have answered. Soon after the last correction, a
+    /// standstill covers all that the clocks can have gained.
+    pub(super) fn note_isolation(&self) {
+        let (mut clocks, now) = self.read();
+        clocks.is_stale |= clocks.estimate.is_some_and(|it| now.since(it.at) > STANDSTILL_MAX_MS);
     }
 
     /// The steady clock of this member.
@@ -85,7 +99,7 @@ impl<E: Environment> LogClock<E> {
         clocks.steady_ms(now, applied_ms)
     }
 
-    /// Waits until the members' clocks were compared.
+    /// Waits until the members' clocks were compared, since the start and since an isolation.
     pub(super) async fn wait_until_set(&self) {
         let mut changed = pin!(self.changed.notified());
         // Registered before the check, so that no change in between is missed.
@@ -153,6 +167,8 @@ struct Clocks {
     /// Whether the clocks of a majority have agreed since the start. Until then the estimate is
     /// only the earliest time that can be right.
     is_agreed: bool,
+    /// Whether the estimate has run on this machine's clocks alone for too long.
+    is_stale: bool,
 }
 
 #[derive(Debug, Clone, Copy)]
@@ -295,6 +311,7 @@ impl Clocks {
         self.estimate =
             Some(if jump_ms > CLOCK_OFF_MS { Estimate { jump_ms, ..after } } else { after });
         self.is_agreed |= are_close;
+        self.is_stale = false;
         Some(time_ms)
     }
 }

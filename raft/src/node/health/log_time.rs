@@ -16,13 +16,15 @@ use crate::{
 };
 
 impl<E: Environment, T: Transport> Node<E, T> {
-    /// `None` after the start, until the members' clocks were compared.
+    /// The time for an entry. `None` after a start or an isolation, until the members' clocks were
+    /// compared.
     pub(in crate::node) fn log_time(&self) -> Option<LogTime> {
         self.health.clock.now(self.read_views.log_time_ms())
     }
 
+    /// The best guess, also of an isolated node. `None` after the start.
     pub(in crate::node) fn log_time_ms(&self) -> Option<u64> {
-        self.log_time().map(|time| time.now_ms)
+        self.health.clock.estimate_ms(self.read_views.log_time_ms())
     }
 
     /// Commits an entry of the leader with a chosen time. `None` if its outcome is unknown.

@@ -209,6 +209,10 @@ impl<E: Environment, T: Transport> Node<E, T> {
         };
         let readings: Vec<_> = self.voters().iter().map(readings).collect();
         let estimate = self.health.clock.correct(&readings, self.read_views.log_time_ms());
+        // A leader must go on with a majority that answers its appends, but no survey in time.
+        if estimate.is_none() && !self.is_leader() {
+            self.health.clock.note_isolation();
+        }
         let agreed = estimate.and_then(|(time_ms, is_agreed)| is_agreed.then_some(time_ms));
         if let Some(agreed_ms) = agreed {
             self.check_log_time(agreed_ms);

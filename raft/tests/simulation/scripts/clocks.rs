@@ -59,6 +59,23 @@ fn fast_monotonic_clock_moves_no_date() {
     });
 }
 
+/// Both clocks of a member run fast while it is cut off. It leads before it compares them again,
+/// because its survey waits for a silent member.
+#[test]
+fn drift_during_isolation_moves_no_date() {
+    check(Profile::quiet(5), |cluster| async move {
+        cluster.slots().filter(|slot| *slot != 1).for_each(|slot| cut(&cluster, slot, 1));
+        for step in 1..=24 {
+            cluster.speed_up_clock(1, 250).await;
+            cluster.set_clock(1, step * 250);
+        }
+        cluster.network.restore_all();
+        cut(&cluster, 4, 1);
+        change(&cluster, Action::Transfer, 1).await.unwrap();
+        expect_right_time(&cluster, "after the isolation").await;
+    });
+}
+
 /// The members share their time source. One of them starts during its glitch, and then leads.
 #[test]
 fn glitch_of_all_clocks_expires_no_key() {
