@@ -145,6 +145,18 @@ pub fn try_apply(
     Ok(applied)
 }
 
+/// The outcome of the change of an order in a copy of the state, as if it were the next entry.
+pub(crate) fn try_out(state: &mut State, proposal: &Proposal) -> crate::Result<Outcome> {
+    let Command::ChangeOrder(request) = &proposal.command else {
+        unreachable!("only the changes of orders have such a preview");
+    };
+    let fetched = fetch::fetch(state, proposal)?;
+    state.begin_entry(state.applied().unwrap_or(0) + 1, proposal.stamp_ms);
+    let changed = facts::begin(state, proposal, fetched.as_ref())
+        .and_then(|()| order_change::change_order(state, request, fetched.as_ref(), Sale::default));
+    Ok(changed.unwrap_or_else(Outcome::Rejected))
+}
+
 /// Applies an entry without a command: a blank one or a membership change.
 pub fn apply_blank(target: &mut ApplyState, index: LogIndex) {
     target.state.begin_entry(index, 0);

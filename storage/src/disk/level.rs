@@ -178,8 +178,13 @@ pub(crate) const EARLY_SALES: Level = Level(17);
 pub(crate) const FORMER_LINES: Level = Level(17);
 /// The state database has the sums of sales.
 pub const STORED_SALES: Level = Level(17);
-/// The summaries of the ledger have its shelves, and its papers by kind and location.
-pub(crate) const SUMMARIZED_PLACES: Level = Level(17);
+/// The summaries of the ledger have its shelves, its losses, and its papers by kind and location.
+/// Those of the orders have the numbers that their shops have given them.
+pub(crate) const SUMMARIZED_DETAILS: Level = Level(17);
+/// A token can have the scope `branch`, and with it the orders of its location.
+pub const BRANCHES: Level = Level(17);
+/// A loss can have another reason than damage.
+pub const LOSS_REASONS: Level = Level(17);
 
 impl Level {
     /// The level of the first release, and of records without a level.

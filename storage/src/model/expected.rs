@@ -53,7 +53,7 @@ impl Item {
     }
 
     /// The order that a delivery has named.
-    pub(crate) fn named_order(&self, delivery: &str) -> Option<&Arc<str>> {
+    pub fn named_order(&self, delivery: &str) -> Option<&Arc<str>> {
         let named = self.expected_lines().iter().find(|line| line.is_named_by(delivery));
         named.map(|line| &line.reference)
     }

@@ -19,10 +19,10 @@ pub struct ExpectedLine {
     pub arrived: u64,
     /// The log time at which units have last arrived; 0 if that is unknown.
     #[serde(with = "Since::<17>")]
-    pub(crate) arrived_ms: LogTimeMs,
+    pub arrived_ms: LogTimeMs,
     /// The references of the deliveries that have named this order.
     #[serde(with = "Since::<17>")]
-    pub(crate) deliveries: Vec<Arc<str>>,
+    pub deliveries: Vec<Arc<str>>,
 }
 
 impl ExpectedLine {

@@ -66,6 +66,16 @@ pub(crate) fn shelf_key(item: ItemId, location: &str) -> u64 {
     codec::hash64(23, &(item ^ location_key(location)).to_le_bytes())
 }
 
+/// The number by which a customer knows an order: `1050` of the reference `web:1050`.
+pub fn shop_number(reference: &str) -> Option<&str> {
+    reference.rsplit_once(':').map(|(_, number)| number)
+}
+
+/// The key of a [`shop_number`] in the filter of a chunk's summary.
+pub(crate) fn shop_number_key(number: &str) -> u64 {
+    codec::hash64(25, number.as_bytes())
+}
+
 /// Rows that a listing would otherwise search among all those of channel orders.
 #[derive(Clone, Copy)]
 pub(crate) enum RareRow {
@@ -75,6 +85,8 @@ pub(crate) enum RareRow {
     NoSale(ItemId),
     /// A row of a deleted item.
     Deletion,
+    /// Units that were written off.
+    Loss,
 }
 
 impl RareRow {
@@ -83,6 +95,7 @@ impl RareRow {
             Self::JournalSale => codec::hash64(20, &[]),
             Self::NoSale(item) => codec::hash64(21, &item.to_le_bytes()),
             Self::Deletion => codec::hash64(22, &[]),
+            Self::Loss => codec::hash64(26, &[]),
         }
     }
 }

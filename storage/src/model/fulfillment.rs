@@ -97,7 +97,7 @@ pub struct Shipment {
     pub source: Source,
     /// Without a location: the units that it has taken from others than `main`.
     #[serde(with = "Since::<15>")]
-    pub(crate) drawn: Vec<(ItemId, Arc<str>, u64)>,
+    pub drawn: Vec<(ItemId, Arc<str>, u64)>,
 }
 
 /// How far an order is on its way.

@@ -17,7 +17,7 @@ impl Item {
         }
     }
 
-    /// The shelves with units or a safety stock: that of `main`, and then the others by name.
+    /// The shelves that are in use: that of `main`, and then the others by name.
     pub fn used_shelves(&self) -> impl Iterator<Item = Shelf> {
         let further = self.stored_shelves().iter().filter(|shelf| shelf.location != *MAIN);
         self.shelf_at(&MAIN).into_iter().chain(further.cloned()).filter(Shelf::is_in_use)

@@ -39,9 +39,27 @@ pub enum StockReason {
     /// A count has left the shelf as it is, because the item has moved meanwhile. Such a row has no
     /// units, and no ledger lists it.
     Recount,
+    /// Stolen units.
+    Stolen,
+    /// Units that were sent back to their supplier.
+    SentBack,
+    /// Samples, gifts and donations.
+    GivenAway,
 }
 
 impl StockReason {
+    /// Those that clients may use.
+    pub const OF_CLIENTS: [Self; 8] = [
+        Self::Received,
+        Self::Count,
+        Self::Damaged,
+        Self::Stolen,
+        Self::SentBack,
+        Self::GivenAway,
+        Self::Returned,
+        Self::Correction,
+    ];
+
     /// The name in the API.
     pub fn as_str(self) -> &'static str {
         match self {
@@ -59,14 +77,20 @@ impl StockReason {
             Self::Unshipped => "unshipped",
             Self::Committed => "committed",
             Self::Recount => "recount",
+            Self::Stolen => "stolen",
+            Self::SentBack => "sent_back",
+            Self::GivenAway => "given_away",
         }
     }
 
     /// The reason with this name, if clients may use it.
     pub fn parse(name: &str) -> Option<Self> {
-        [Self::Received, Self::Count, Self::Damaged, Self::Returned, Self::Correction]
-            .into_iter()
-            .find(|reason| reason.as_str() == name)
+        Self::OF_CLIENTS.into_iter().find(|reason| reason.as_str() == name)
+    }
+
+    /// Whether it writes units off.
+    pub fn is_loss(self) -> bool {
+        matches!(self, Self::Damaged | Self::Stolen | Self::SentBack | Self::GivenAway)
     }
 
     /// The key that its rows with a reference have in the filter of a chunk's summary: all of them,

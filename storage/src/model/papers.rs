@@ -19,7 +19,7 @@ pub struct BookedPaper {
     pub exists: bool,
     /// By location, the time of its newest line, even if that was taken back.
     #[serde(with = "Since::<17>")]
-    pub(crate) newest_ms: BTreeMap<Arc<str>, LogTimeMs>,
+    pub newest_ms: BTreeMap<Arc<str>, LogTimeMs>,
 }
 
 impl BookedPaper {

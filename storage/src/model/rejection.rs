@@ -727,6 +727,9 @@ pub enum TokenRefusal {
     /// The store has [`TOKENS_MAX`] tokens.
     #[error("the limit of {TOKENS_MAX} tokens is reached; revoke unused ones")]
     TooMany,
+    /// The secret is not that of an unused link.
+    #[error("this is no unused link for signing in; ask the office for a new one")]
+    NoLink(#[serde(with = "Added::<17>")] ()),
 }
 
 /// The most tokens of a store. Each checkpoint writes all of them.

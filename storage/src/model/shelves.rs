@@ -36,6 +36,9 @@ pub struct Shelf {
     /// `None` without bound promises.
     #[serde(with = "Since::<16>")]
     pub(crate) bound: Option<Box<Bound>>,
+    /// The units that it should have available; 0 without a minimum.
+    #[serde(with = "Since::<17>")]
+    pub minimum: u32,
 }
 
 impl Shelf {
@@ -49,6 +52,7 @@ impl Shelf {
             agreed: None,
             new_goods: None,
             bound: None,
+            minimum: 0,
         }
     }
 
@@ -83,7 +87,7 @@ impl Shelf {
 
     /// Whether readers see it. The others only remember a count.
     pub fn is_in_use(&self) -> bool {
-        self.units != 0 || self.safety > 0 || self.bound.is_some()
+        self.units != 0 || self.safety > 0 || self.minimum > 0 || self.bound.is_some()
     }
 
     /// Its units in the pool. Bound ones are outside of it.
@@ -97,10 +101,11 @@ impl Shelf {
     }
 
     fn hash(&self) -> u128 {
-        let (location, safety) = (location_key(&self.location), self.safety.into());
+        let location = location_key(&self.location);
+        let levels = i128::from(self.safety) + (i128::from(self.minimum) << u32::BITS);
         let flags = i128::from(self.is_pooled) + self.agreed.map_or(0, |it| 2 + 2 * i128::from(it));
         let flags = flags + self.new_goods.map_or(0, |it| 1024 << u8::from(it));
-        let words = [self.units, location.into(), self.counted_ms.into(), safety, flags];
+        let words = [self.units, location.into(), self.counted_ms.into(), levels, flags];
         let hash = codec::hash128(HASH_SEED, words.map(i128::to_le_bytes).as_flattened());
         self.bound.as_ref().map_or(hash, |bound| codec::hash_of(HASH_SEED, &(hash, bound)))
     }

@@ -33,6 +33,9 @@ pub struct Author {
     /// Whether it also has the reservations and orders whose references have its channel's name.
     #[serde(with = "Since::<16>")]
     pub is_shop: bool,
+    /// Whether it is a clerk who also has the orders and the reservations of that location.
+    #[serde(with = "Since::<17>")]
+    pub is_branch: bool,
 }
 
 impl Author {
@@ -66,7 +69,12 @@ impl Author {
     pub fn serves(&self, pickup_location: Option<&Arc<str>>) -> bool {
         pickup_location.is_some()
             && self.location.as_ref() == pickup_location
-            && !(self.is_clerk || self.is_shop)
+            && (self.is_branch || !(self.is_clerk || self.is_shop))
+    }
+
+    /// The location to which the token of a branch is confined.
+    pub fn branch(&self) -> Option<&Arc<str>> {
+        self.location.as_ref().filter(|_| self.is_branch)
     }
 }
 

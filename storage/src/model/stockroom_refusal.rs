@@ -12,7 +12,7 @@ pub(crate) const PAPER_LINES_MAX: usize = 20_000;
 pub(crate) const NAMING_DELIVERIES_MAX: usize = 100;
 /// How long a delivery or a loss is *recent*: a new paper may repeat that delivery, and a recount
 /// may find the lost units.
-pub(crate) const RECENT_MS: u64 = 30 * super::DAY_MS;
+pub const RECENT_MS: u64 = 30 * super::DAY_MS;
 /// The room of the locations for the parts of open counts, and for their lines.
 pub(crate) const COUNT_PARTS: Room = Room { shared: 1000, own: 100 };
 pub(crate) const COUNT_LINES: Room = Room { shared: 500_000, own: 50_000 };

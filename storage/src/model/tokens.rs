@@ -5,7 +5,7 @@ use std::{collections::BTreeMap, sync::Arc};
 use serde::{Deserialize, Serialize};
 
 use super::{LogTimeMs, Rejection, TOKENS_MAX, TokenRefusal};
-use crate::disk::{Level, Since, level::SENDERS};
+use crate::disk::{Added, Level, Since, level::SENDERS};
 
 /// The hash of a token's secret. A fast hash is enough, because a secret has 256 random bits. For
 /// the same reason, the time of a comparison reveals nothing useful.
@@ -37,6 +37,9 @@ pub struct Token {
     /// The location of its facts that name none.
     #[serde(with = "Since::<15>")]
     pub location: Option<String>,
+    /// While it is set, the secret is that of a link, which only signs a device in until this time.
+    #[serde(with = "Since::<17>")]
+    pub link_until_ms: Option<LogTimeMs>,
 }
 
 /// See [`Command::ChangeToken`](crate::model::Command::ChangeToken).
@@ -59,9 +62,20 @@ pub enum TokenChange {
         /// See [`Token::location`].
         #[serde(with = "Since::<15>")]
         location: Option<String>,
+        /// If the secret is that of a link: the time in which that link can be used.
+        #[serde(with = "Since::<17>")]
+        link_ttl_ms: Option<u64>,
     },
     /// Removes the token with this name.
     Revoke(String),
+    /// Replaces the secret of a link by the lasting one.
+    SignIn {
+        /// The hash of the link's secret.
+        #[serde(with = "Added::<17>")]
+        link: TokenHash,
+        /// The hash of the new secret.
+        hash: TokenHash,
+    },
 }
 
 /// All tokens of a store.
@@ -103,31 +117,55 @@ impl Tokens {
         now: LogTimeMs,
         level: Level,
     ) -> Result<(), Rejection> {
-        let (TokenChange::Create { name, .. } | TokenChange::Revoke(name)) = change;
-        let found = self.0.iter().find(|(_, token)| token.name == *name).map(|(hash, _)| *hash);
-        let refuse = |refusal| Err(Rejection::Token(refusal));
-        match (change, found) {
-            (TokenChange::Revoke(_), None) => return refuse(TokenRefusal::Missing(name.clone())),
-            (TokenChange::Revoke(_), Some(hash)) => {
-                let token = self.0.remove(&hash).filter(|_| level >= SENDERS);
-                self.1.extend(token.map(|token| (hash, token)));
-                self.1.drain(..self.1.len().saturating_sub(TOKENS_MAX));
-            }
-            (_, Some(_)) => return refuse(TokenRefusal::Exists(name.clone())),
-            _ if self.0.len() >= TOKENS_MAX => return refuse(TokenRefusal::TooMany),
-            (TokenChange::Create { scopes, hash, ttl_ms, channel, location, .. }, None) => {
-                let expires_ms = ttl_ms.map(|ttl_ms| now.saturating_add(ttl_ms));
+        let changed = match change {
+            TokenChange::Create { name, scopes, hash, ttl_ms, channel, location, link_ttl_ms } => {
+                let end = |ttl_ms: &Option<u64>| ttl_ms.map(|ms| now.saturating_add(ms));
                 let token = Token {
                     name: name.clone(),
                     scopes: scopes.clone(),
                     created_ms: now,
                     channel: channel.clone(),
                     location: location.clone(),
-                    expires_ms,
+                    expires_ms: end(ttl_ms),
+                    link_until_ms: end(link_ttl_ms),
                 };
-                self.0.insert(*hash, Arc::new(token));
+                self.create(*hash, token)
             }
+            TokenChange::Revoke(name) => self.revoke(name, level),
+            TokenChange::SignIn { link, hash } => self.sign_in(link, *hash),
+        };
+        changed.map_err(Rejection::Token)
+    }
+
+    fn hash_of(&self, name: &str) -> Option<TokenHash> {
+        self.0.iter().find(|(_, token)| token.name == name).map(|(hash, _)| *hash)
+    }
+
+    fn create(&mut self, hash: TokenHash, token: Token) -> Result<(), TokenRefusal> {
+        if self.hash_of(&token.name).is_some() {
+            return Err(TokenRefusal::Exists(token.name));
         }
+        if self.0.len() >= TOKENS_MAX {
+            return Err(TokenRefusal::TooMany);
+        }
+        self.0.insert(hash, Arc::new(token));
+        Ok(())
+    }
+
+    fn revoke(&mut self, name: &str, level: Level) -> Result<(), TokenRefusal> {
+        let hash = self.hash_of(name).ok_or_else(|| TokenRefusal::Missing(name.to_owned()))?;
+        let token = self.0.remove(&hash).filter(|_| level >= SENDERS);
+        self.1.extend(token.map(|token| (hash, token)));
+        self.1.drain(..self.1.len().saturating_sub(TOKENS_MAX));
+        Ok(())
+    }
+
+    /// Of two devices that open one link at the same time, the log lets only the first one in.
+    fn sign_in(&mut self, link: &TokenHash, hash: TokenHash) -> Result<(), TokenRefusal> {
+        let waiting = self.0.get(link).filter(|token| token.link_until_ms.is_some());
+        let token = Token::clone(waiting.ok_or(TokenRefusal::NoLink(()))?);
+        self.0.remove(link);
+        self.0.insert(hash, Arc::new(Token { link_until_ms: None, ..token }));
         Ok(())
     }
 }
@@ -144,6 +182,7 @@ mod tests {
             ttl_ms: None,
             channel: None,
             location: None,
+            link_ttl_ms: None,
         }
     }
 

@@ -72,10 +72,11 @@ impl ChunkIndex {
         self.ledger.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    /// Whether the next checkpoints have old summaries of the ledger to build again. They begin
-    /// with the newest.
+    /// Whether the next checkpoints have old summaries to build again. They begin with the newest.
     pub fn lacks_detail(&self, level: Level) -> bool {
-        self.ledger().front().is_some_and(|oldest| oldest.detail() < Detail::at::<LedgerRow>(level))
+        let lacks = |all: Summaries, wanted| all.front().is_some_and(|it| it.detail() < wanted);
+        lacks(self.ledger(), Detail::at::<LedgerRow>(level))
+            || lacks(self.orders(), Detail::at::<Order>(level))
     }
 
     /// Those of some summarized chunks of the ledger in which a row that is no sale may have a

@@ -12,11 +12,12 @@ use super::{CHUNK_ROWS, Chunk};
 use crate::{
     disk::{
         Filter, Key, Level, Since,
-        level::{FACTS, INDEXED_REFERENCES, SUMMARIZED_KINDS, SUMMARIZED_PLACES},
+        level::{FACTS, INDEXED_REFERENCES, SUMMARIZED_DETAILS, SUMMARIZED_KINDS},
     },
     model::{
         Imported, ItemId, LedgerRow, LogTimeMs, MAIN, Order, RareRow, Source, StockReason,
-        customer_key, item_key, parts_hash, reference_keys, shelf_key,
+        customer_key, item_key, parts_hash, reference_keys, shelf_key, shop_number,
+        shop_number_key,
         spelling::{spelling, spelling_of_whole},
         spelling_hash,
     },
@@ -26,8 +27,6 @@ use crate::{
 pub trait Indexed: DeserializeOwned {
     /// Whether summaries have the references of the rows, too.
     const HAS_REFERENCES: bool;
-    /// Whether the rows have [keys of their places](Self::add_places).
-    const HAS_PLACES: bool = false;
 
     /// The key of a chunk of these rows.
     fn chunk(number: u64) -> Key;
@@ -44,8 +43,8 @@ pub trait Indexed: DeserializeOwned {
     /// Adds the keys of its kinds.
     fn add_kinds(&self, _keys: &mut Vec<u64>) {}
 
-    /// Adds the keys of its shelf and its paper.
-    fn add_places(&self, _keys: &mut Vec<u64>) {}
+    /// Adds the keys by which the office looks for it.
+    fn add_details(&self, _keys: &mut Vec<u64>) {}
 
     /// The items that it names.
     fn items(&self) -> impl Iterator<Item = ItemId> {
@@ -96,6 +95,10 @@ impl Indexed for Order {
         keys.extend(self.is_journal_sale().then(|| RareRow::JournalSale.key()));
     }
 
+    fn add_details(&self, keys: &mut Vec<u64>) {
+        keys.extend(self.reference.as_deref().and_then(shop_number).map(shop_number_key));
+    }
+
     fn items(&self) -> impl Iterator<Item = ItemId> {
         self.lines.iter().map(|line| line.item)
     }
@@ -115,7 +118,6 @@ impl Indexed for Order {
 
 impl Indexed for LedgerRow {
     const HAS_REFERENCES: bool = false;
-    const HAS_PLACES: bool = true;
 
     fn chunk(number: u64) -> Key {
         Key::Ledger(number)
@@ -141,7 +143,8 @@ impl Indexed for LedgerRow {
         keys.extend((self.reason == StockReason::Deleted).then(|| RareRow::Deletion.key()));
     }
 
-    fn add_places(&self, keys: &mut Vec<u64>) {
+    fn add_details(&self, keys: &mut Vec<u64>) {
+        keys.extend(self.reason.is_loss().then(|| RareRow::Loss.key()));
         // For `main`, the key of the item stands in. So a store with one location has no more keys.
         let location = self.source.shelf();
         keys.extend((*location != *MAIN).then(|| shelf_key(self.item, location)));
@@ -200,9 +203,9 @@ pub struct Summary {
     /// In the ledger, they replace the references in `filter`.
     #[serde(with = "Since::<16>")]
     pub stock_references: Box<[u32]>,
-    /// Whether `filter` has the shelves and the papers of the rows.
+    /// Whether `filter` has the [details](Indexed::add_details) of the rows.
     #[serde(with = "Since::<17>")]
-    pub has_places: bool,
+    pub has_details: bool,
 }
 
 /// The summaries of one history, from the first chunk on without gaps. A clone costs a few
@@ -223,13 +226,13 @@ pub(super) enum Detail {
     References,
     BothKeys,
     Kinds,
-    Places,
+    All,
 }
 
 impl Detail {
     pub(super) fn at<T: Indexed>(level: Level) -> Self {
         match level {
-            _ if level >= SUMMARIZED_PLACES && T::HAS_PLACES => Self::Places,
+            _ if level >= SUMMARIZED_DETAILS => Self::All,
             _ if level >= SUMMARIZED_KINDS => Self::Kinds,
             _ if level >= FACTS => Self::BothKeys,
             _ if level >= INDEXED_REFERENCES && T::HAS_REFERENCES => Self::References,
@@ -255,7 +258,7 @@ impl Summary {
 
     pub(super) fn detail(&self) -> Detail {
         match (self.has_kinds, self.has_both_keys, self.has_references) {
-            _ if self.has_places => Detail::Places,
+            _ if self.has_details => Detail::All,
             (true, ..) => Detail::Kinds,
             (_, true, _) => Detail::BothKeys,
             (.., true) => Detail::References,
@@ -274,14 +277,18 @@ impl Summary {
 
     /// Whether a row of the ledger may be of an item at a location.
     pub(crate) fn may_have_shelf(&self, item: ItemId, location: &str) -> bool {
-        let has_key = self.has_places && location != &**MAIN;
+        let has_key = self.has_details && location != &**MAIN;
         self.may_have_item(item) && (!has_key || self.filter.may_contain(shelf_key(item, location)))
     }
 
     /// Whether a row of the ledger may have a [key of papers](StockReason::paper_key).
     pub(crate) fn may_have_paper(&self, key: u64) -> bool {
-        (!self.has_kinds || !self.stock_references.is_empty())
-            && (!self.has_places || self.filter.may_contain(key))
+        (!self.has_kinds || !self.stock_references.is_empty()) && self.may_have_detail(key)
+    }
+
+    /// Whether a row may have the key of a detail.
+    pub(crate) fn may_have_detail(&self, key: u64) -> bool {
+        !self.has_details || self.filter.may_contain(key)
     }
 
     /// The earliest time at which a row has happened, unless it was imported.
@@ -332,8 +339,8 @@ impl Summary {
             if detail >= Detail::Kinds {
                 row.add_kinds(&mut keys);
             }
-            if detail >= Detail::Places {
-                row.add_places(&mut keys);
+            if detail >= Detail::All {
+                row.add_details(&mut keys);
             }
             if let Some(reference) =
                 row.reference().filter(|text| has_references && last.replace(*text) != Some(text))
@@ -368,7 +375,7 @@ impl Summary {
             has_references: detail >= Detail::References,
             has_both_keys: detail >= Detail::BothKeys,
             has_kinds: detail >= Detail::Kinds,
-            has_places: detail >= Detail::Places,
+            has_details: detail >= Detail::All,
             happened_ms: chunk.rows.iter().filter_map(|row| row.source()?.happened_ms).min(),
             imported: ImportedSpan::of(chunk.rows.iter().filter_map(|row| row.imported())),
         }

@@ -7,11 +7,15 @@ mod erasure_plan;
 pub mod journal;
 mod ledger;
 mod ledger_selection;
+mod losses;
+mod open_orders;
 mod order_listing;
 mod orderable;
 mod orders;
 mod papers;
+mod parcels;
 mod past_orders;
+mod preview;
 mod promises;
 mod references;
 mod reservations;
@@ -29,8 +33,11 @@ pub(crate) use self::orders::*;
 pub use self::{
     aftermath::Aftermath,
     ledger::{LedgerCursor, LedgerPage, Movement, MovementReason},
+    losses::{Loss, Losses},
+    open_orders::{OpenOrders, Work},
     order_listing::{OrderFilter, OrderListing, OrderPage},
     orderable::{Orderable, StockCursor, StockPage, add_texts},
+    parcels::{Parcels, ReportedMoves},
     past_orders::Searches,
     reservations::ReservationFilter,
     sales::{Day, GoneItem, SalesGroup, SalesQuery, SalesReport, SalesSums, Share},

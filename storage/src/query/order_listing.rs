@@ -2,13 +2,13 @@
 
 use std::{ops::Range, sync::Arc};
 
-use super::{AmendmentReader, View, orders::AmendedKeys, search::fold};
+use super::{AmendmentReader, View, Work, orders::AmendedKeys, search::fold};
 use crate::{
     Result,
     model::{
         Amendment, Fulfillment, FullOrder, ItemId, LogTimeMs, Order, OrderId, OrderStatus,
         SourceFilter, UnknownSale, customer_key, erased_reference::stands_for, label_key,
-        reference_key, reference_keys,
+        reference_key, reference_keys, shop_number, shop_number_key,
     },
     packed::{CHUNK_ROWS, ChunkBudget, Criteria, HistoryScan, ScanOrder, Step, Summary},
 };
@@ -52,6 +52,18 @@ pub struct OrderListing {
     pub pickup_location: Option<Arc<str>>,
     /// Channel orders whose sales wait for an item with this SKU, or with `Some(None)` for any.
     pub unknown_sku: Option<Option<String>>,
+    /// Only the order with this number.
+    pub id: Option<OrderId>,
+    /// Open orders of both kinds that wait for this work.
+    pub work: Option<Work>,
+    /// See [`Order::fulfillment_location`].
+    pub fulfillment_location: Option<Arc<str>>,
+    /// Orders that were sold with this [`shop_number`], and still have it.
+    pub shop_number: Option<String>,
+    /// Whether the period is that of the [sale](Order::sold_ms), and not that of the booking.
+    pub is_by_sale: bool,
+    /// Orders that are cancelled as a whole or in all of their units, or the others.
+    pub is_void: Option<bool>,
 }
 
 impl From<OrderFilter> for OrderListing {
@@ -76,6 +88,7 @@ impl OrderListing {
         let is_in_state = self.fulfillment.is_none() || row.fulfillment() == self.fulfillment;
         let is_packed = row.report().is_none() && row.pickup_location.is_none();
         is_in_state
+            && self.work.is_none_or(|work| work.includes(row))
             && match &self.pickup_location {
                 Some(name) => row.open_at() == Some(name),
                 None => is_packed || self.fulfillment != Some(Fulfillment::Ready),
@@ -98,6 +111,33 @@ impl OrderListing {
         (is(customer, row.customer()) || is_former)
             && (is(reference, row.reference()) || was_erased())
             && is(label, row.label())
+            && is(&self.shop_number, row.reference().and_then(shop_number))
+    }
+
+    /// Whether an order matches what only its amendment can tell.
+    fn matches_state(&self, row: &FullOrder, is_cancelled: bool) -> bool {
+        let location = row.order.fulfillment_location(row.amendment.as_deref());
+        let is_void = || {
+            let mut lines = row.order.lines.iter().zip(row.progress());
+            let has_none_left = lines.all(|(line, progress)| progress.cancelled >= line.quantity);
+            is_cancelled || has_none_left && !row.order.lines.is_empty()
+        };
+        self.fulfillment_location.as_ref().is_none_or(|wanted| wanted == location)
+            && self.is_void.is_none_or(|wanted| wanted == is_void())
+    }
+
+    /// Whether it may read many orders that it does not list, because no index has its filter.
+    pub fn is_scan(&self) -> bool {
+        let OrderFilter { customer, reference, .. } = &self.filter;
+        let is_indexed = self.lists_open()
+            || self.id.is_some()
+            || [customer, reference, &self.shop_number].iter().any(|it| it.is_some());
+        let needs_amendments = self.fulfillment_location.is_some() || self.is_void == Some(true);
+        self.customer_contains.is_some() || needs_amendments && !is_indexed
+    }
+
+    fn lists_open(&self) -> bool {
+        self.fulfillment.is_some() || self.pickup_location.is_some() || self.work.is_some()
     }
 }
 
@@ -135,6 +175,10 @@ impl View {
             true => (ScanOrder::NewestFirst, 0..after.map_or(u64::MAX, rows_below)),
             false => (ScanOrder::OldestFirst, numbers.rows_up_to(after.unwrap_or(0))..u64::MAX),
         };
+        let rows = match listing.id {
+            Some(id) => rows.start.max(rows_below(id))..rows.end.min(numbers.rows_up_to(id)),
+            None => rows,
+        };
         let mut amendments = AmendmentReader::new(self);
         let amended = AmendedKeys::of(self);
         let customer = filter.customer.as_deref().map(customer_key);
@@ -153,10 +197,15 @@ impl View {
             }) && item.is_none_or(|item| has_item || amended.may_have_item(item, first, last))
         };
         let period_ms = filter.from_ms.unwrap_or(0)..filter.to_ms.unwrap_or(LogTimeMs::MAX);
-        let is_in_period = |Summary { first_ms, imported, .. }: &Summary| {
+        let is_in_period = |summary: &Summary| {
+            let imported = summary.imported;
+            let first_ms =
+                if listing.is_by_sale { summary.earliest_ms() } else { summary.first_ms };
             imported.is_some_and(|span| span.has_sales_in(&period_ms))
-                || *first_ms < period_ms.end && !imported.is_some_and(|span| span.is_whole())
+                || first_ms < period_ms.end && !imported.is_some_and(|span| span.is_whole())
         };
+        let number = listing.shop_number.as_deref();
+        let number_key = number.map(shop_number_key);
         let chunk_may_match = |summary: &Summary| {
             let sold_with = [
                 customer.is_some_and(|key| summary.filter.may_contain(key)),
@@ -164,10 +213,12 @@ impl View {
                 item.is_some_and(|item| summary.may_have_item(item)),
             ];
             let (first, last) = state.orders.ids_of_chunk(summary.first / CHUNK_ROWS).into_inner();
-            is_in_period(summary) && may_match(first, last, sold_with)
+            is_in_period(summary)
+                && number_key.is_none_or(|key| summary.may_have_detail(key))
+                && may_match(first, last, sold_with)
         };
         let is_open = |row: &Arc<Amendment>| listing.has_open(row);
-        let lists_open = listing.fulfillment.is_some() || listing.pickup_location.is_some();
+        let lists_open = listing.lists_open();
         let (unknown, lists_unknown) = (state.unknown_sales.all(), listing.unknown_sku.is_some());
         let has_list = reference.is_some()
             || lists_open
@@ -196,8 +247,8 @@ impl View {
         let criteria = Criteria {
             keys: listing.source.keys().collect(),
             from_ms: period_ms.start,
-            // The date of an imported order is before its log time.
-            to_ms: filter.to_ms.filter(|_| !state.order_fields().imported),
+            // The date of an imported order is before its log time, and so is a late report's.
+            to_ms: filter.to_ms.filter(|_| !state.order_fields().imported && !listing.is_by_sale),
             chunks: Some(&chunk_may_match),
             rows: has_list.then_some(&first_row),
         };
@@ -216,7 +267,12 @@ impl View {
                 && (!lists_unknown
                     || unknown.get(&order.id).is_some_and(|it| listing.has_unknown(it)))
                 && listing.source.matches(&order.source)
-                && period_ms.contains(&order.date_ms())
+                && period_ms.contains(&if listing.is_by_sale {
+                    order.sold_ms()
+                } else {
+                    order.date_ms()
+                })
+                && (number.is_none() || number == order.reference.as_deref().and_then(shop_number))
                 && may_match(order.id, order.id, sold_with)
         };
         let words = listing.customer_contains.as_deref().map(fold);
@@ -241,8 +297,9 @@ impl View {
             // A channel order that has never had a line only keeps a revision.
             let is_shown =
                 !(row.order.is_stock_only && row.order.lines.is_empty()) || listing.has_former;
-            match is_shown && listing.matches_texts(&row) && has_words(&row) && has_item(&row.order)
-            {
+            let is_cancelled = state.status_of(&row.order) == OrderStatus::Cancelled;
+            let matches = listing.matches_texts(&row) && listing.matches_state(&row, is_cancelled);
+            match is_shown && matches && has_words(&row) && has_item(&row.order) {
                 true if rows.len() < limit => rows.push(row),
                 true => break rows.last().map(|row| row.order.id),
                 false => {}

@@ -109,6 +109,12 @@ impl State {
         lines.find(|(reference, _)| **reference != *text).map(|(reference, _)| reference)
     }
 
+    /// The same for all orders that items still have, also the complete ones.
+    pub fn expected_after(&self, text: &str) -> Option<&Arc<str>> {
+        let mut lines = self.catalog.expected.range((Arc::<str>::from(text), ItemId::MAX)..);
+        lines.find(|(reference, _)| **reference != *text).map(|(reference, _)| reference)
+    }
+
     /// The number of items.
     pub fn item_count(&self) -> usize {
         self.catalog.items.len()

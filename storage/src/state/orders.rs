@@ -370,6 +370,14 @@ impl Orders {
         self.amendments.insert(row);
     }
 
+    /// Prepares a copy for a trial change of an amendment, which no other view must learn of.
+    pub(crate) fn detach(&mut self, changed: Option<&Arc<Amendment>>) {
+        self.undo = UndoLog::default();
+        if let Some(row) = changed {
+            self.amendments.insert(row);
+        }
+    }
+
     pub(crate) fn push_refund(&mut self, row: RefundRow) {
         self.refunds.push(Arc::new(row));
     }

@@ -285,6 +285,7 @@ pub(super) fn command(m: &Machine, step: Step) -> Command {
                     ttl_ms: (other % 4 == 0).then_some(1000),
                     channel: None,
                     location: None,
+                    link_ttl_ms: None,
                 },
             })
         }

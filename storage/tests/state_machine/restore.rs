@@ -96,6 +96,7 @@ fn restored() -> Machine {
             ttl_ms: None,
             channel: None,
             location: None,
+            link_ttl_ms: None,
         };
         m.run(Command::ChangeToken(create));
     }

@@ -1,5 +1,5 @@
 //! The commands that book deliveries, write-offs, counts and transfers: once, and at their own
-//! time. Also those that set safety stocks.
+//! time. Also those that set safety stocks and minimums.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -192,6 +192,7 @@ enum Line {
     /// A count that has gone on after its time.
     LongCount(Movement, CountSpan),
     SafetyStock(Spot, u32),
+    Minimum(Spot, u32),
 }
 
 impl Line {
@@ -199,7 +200,7 @@ impl Line {
     fn units(&self) -> u64 {
         match self {
             Self::Moves(one) | Self::LongCount(one, _) => one.room_needed(),
-            Self::SafetyStock(..) => 0,
+            Self::SafetyStock(..) | Self::Minimum(..) => 0,
         }
     }
 
@@ -214,6 +215,7 @@ impl Line {
                 books.set_span(&at, span);
             }
             Self::SafetyStock(at, units) => books.set_safety(at.shelf(), units),
+            Self::Minimum(at, units) => books.set_minimum(at.shelf(), units),
         }
     }
 }
@@ -273,6 +275,11 @@ fn plan_line(
             let units = change.units().try_into().map_err(|_| Rejection::Overflow)?;
             let before = item.shelf_at(at.shelf()).map_or(0, |shelf| shelf.safety);
             Ok((units != before).then_some(Line::SafetyStock(at, units)))
+        }
+        (None, Booking::Minimum(())) => {
+            let units = change.units().try_into().map_err(|_| Rejection::Overflow)?;
+            let before = item.shelf_at(at.shelf()).map_or(0, |shelf| shelf.minimum);
+            Ok((units != before).then_some(Line::Minimum(at, units)))
         }
     }
 }

@@ -7,8 +7,8 @@ use crate::{
     disk::level::OWN_COLLECTIONS,
     model::{
         Amendment, Author, CLOCK_SKEW_MS, ChangeOrder, Command, DAY_MS, FACT_AGE_DAYS,
-        LocationRefusal, LogTimeMs, Order, OrderChange, Proposal, Rejection, Source, StockSearch,
-        TimeRefusal,
+        LocationRefusal, LogTimeMs, Order, OrderChange, Proposal, Rejection, Reservation, Source,
+        StockSearch, TimeRefusal,
     },
     state::State,
 };
@@ -32,11 +32,7 @@ pub(crate) fn begin(
         (Some(order), _) => return Err(Rejection::UnknownOrder { order: order.id }),
         (None, Some(reservation))
             if author.is_confined
-                && !state
-                    .holds
-                    .all()
-                    .get(&reservation)
-                    .is_some_and(|row| author.has(&row.source, row.reference.as_deref())) =>
+                && !state.holds.all().get(&reservation).is_some_and(|it| has_hold(author, it)) =>
         {
             return Err(Rejection::UnknownReservation { reservation });
         }
@@ -52,7 +48,16 @@ pub(crate) fn begin(
     Ok(())
 }
 
+/// A branch also releases what the office has put aside there. The hold of a shop is that shop's.
+fn has_hold(author: &Author, hold: &Reservation) -> bool {
+    author.has(&hold.source, hold.reference.as_deref())
+        || author.is_branch && author.serves(hold.pickup_location()) && !hold.is_stock_only
+}
+
 fn has_order(state: &State, author: &Author, order: &Order) -> bool {
+    if let Some(branch) = author.branch() {
+        return order.fulfillment_location(state.amendment(order.id).map(Arc::as_ref)) == branch;
+    }
     let corrected = || state.amendment(order.id)?.reference.as_ref();
     !author.is_confined
         || state.is_order_of(author, order, corrected().unwrap_or(&order.reference).as_deref())

@@ -1,4 +1,4 @@
-//! Changes of the offer that move no unit: safety stocks, the switch `pooled`, and dismissals.
+//! Changes that move no unit: safety stocks, minimums, the switch `pooled`, and dismissals.
 
 use std::sync::Arc;
 
@@ -18,6 +18,10 @@ const CHANGED_PER_ENTRY: usize = 128;
 impl Books<'_> {
     pub(crate) fn set_safety(&mut self, location: &Arc<str>, units: u32) {
         self.change_shelf(location, |shelf| shelf.safety = units);
+    }
+
+    pub(crate) fn set_minimum(&mut self, location: &Arc<str>, units: u32) {
+        self.change_shelf(location, |shelf| shelf.minimum = units);
     }
 
     /// Offers the units that one count withholds, because they are new goods.

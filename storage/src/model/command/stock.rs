@@ -121,6 +121,8 @@ pub enum Booking {
     SafetyStock,
     /// The units are on order.
     Expected(#[serde(with = "Added::<16>")] ()),
+    /// See [`Shelf::minimum`](crate::model::Shelf::minimum).
+    Minimum(#[serde(with = "Added::<17>")] ()),
 }
 
 impl BookStock {

@@ -452,6 +452,7 @@ fn token_commands_have_golden_bytes() {
         ttl_ms,
         channel: None,
         location: None,
+        link_ttl_ms: None,
     };
     let empty_blake3 = "af1349b9f5f9a1a6a0404dea36dcc9499bcb25c9adc112b7cc9a93cae41f3262";
     for (change, golden) in [

@@ -349,5 +349,6 @@ fn create_token() -> Command {
         ttl_ms: None,
         channel: None,
         location: None,
+        link_ttl_ms: None,
     })
 }
