@@ -97,7 +97,7 @@ pub struct OrderFilter {
     pub newest_first: bool,
     /// Only orders with a line of the item that has this SKU.
     pub sku: Option<String>,
-    /// Only open orders in this state: `ready` or `waiting`.
+    /// Only open orders in this state: `ready`, `to_ship`, `to_collect`, `waiting` or `open`.
     pub fulfillment: Option<String>,
     /// Only orders whose customer contains each word of this text, whatever its case and accents.
     pub customer_contains: Option<String>,
@@ -109,6 +109,14 @@ pub struct OrderFilter {
     pub pickup_location: Option<String>,
     /// Only channel orders whose sales wait for an item with this SKU; `*` for any.
     pub unknown_sku: Option<String>,
+    /// Only orders that are collected or shipped at this location.
+    pub fulfillment_location: Option<String>,
+    /// Only orders whose reference ends with a colon and this text.
+    pub shop_number: Option<String>,
+    /// Only orders that were sold at this time or later, whenever they were reported.
+    pub sold_from: Option<String>,
+    /// Only orders that were sold before this time.
+    pub sold_to: Option<String>,
 }
 
 impl OrderFilter {

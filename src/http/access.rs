@@ -60,6 +60,8 @@ pub fn authorize(client: &Identity, endpoint: &Endpoint) -> Result<(), ApiError>
         || client.channel_only && narrow.contains(&Scope::Channel)
         || client.clerk && narrow.contains(&Scope::Clerk)
         || client.shop && narrow.contains(&Scope::Shop)
+        || client.branch && narrow.contains(&Scope::Branch)
+        || client.sign_in && endpoint.is(Mark::ForLinks)
         || client.narrow_scopes.iter().any(|one| narrow.contains(one))
     {
         return Ok(());
@@ -67,6 +69,10 @@ pub fn authorize(client: &Identity, endpoint: &Endpoint) -> Result<(), ApiError>
     let (name, scope) = (client.name.as_deref().unwrap_or_default(), scope.as_str());
     // The wide scope shows all customers, which no shop or till needs.
     let advice = match narrow.contains(&Scope::Channel) {
+        _ if client.sign_in => "Its secret is that of a link. Open that link in a browser.",
+        _ if client.clerk && narrow.contains(&Scope::Branch) => {
+            "The scope branch allows this, too."
+        }
         true => "Give a shop the scope shop, and a till the scope channel, which allow this, too.",
         false => "Use a token that has it.",
     };

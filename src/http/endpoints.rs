@@ -100,6 +100,8 @@ pub enum Mark {
     Versioned,
     /// Its body may list a whole shelf.
     Sheet,
+    /// The secret of a link for signing in allows it.
+    ForLinks,
 }
 
 /// Enough for 10,000 rows with titles and prices.

@@ -43,6 +43,13 @@ pub(super) const TOKEN_PREFIX: &str = "pygmy_";
 /// The interval of checks whether this replica has recovered.
 const RECOVERY_POLL: Duration = Duration::from_millis(10);
 
+/// A secret for a token. The default generator is cryptographically secure, and seeded by the
+/// operating system.
+pub(super) fn new_secret() -> String {
+    let [high, low]: [u128; 2] = rand::random();
+    format!("{TOKEN_PREFIX}{high:032x}{low:032x}")
+}
+
 /// Whether a request must pass [`guard`]. In a store without tokens most do not.
 pub(super) fn is_guarded(api: &Api, endpoint: &Endpoint, request: &Request) -> bool {
     let headers = request.headers();

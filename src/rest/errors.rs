@@ -367,7 +367,10 @@ fn stockroom_advice(why: &StockroomRefusal) -> &'static str {
         }
         StockroomRefusal::OpenAt { .. } => " Close that order, or discard that count, first.",
         StockroomRefusal::CountChanged => " Check its parts, and finish it again.",
-        StockroomRefusal::CountBooked(_) => " Give a further count another reference.",
+        StockroomRefusal::CountBooked(_) => {
+            " A further count needs another reference, and replaces this one's numbers. So if this \
+             count has some of these items, add its units to yours, or count those items whole."
+        }
         _ => "",
     }
 }

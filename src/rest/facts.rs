@@ -137,6 +137,7 @@ fn confine_clerk(author: &Author, command: &Command) -> Result<(), ApiError> {
         }
         Command::BookStock(request) => confine_sheet(author, request),
         Command::SetCountPart(part) => check_place(author, Some(&part.location)),
+        Command::ChangeOrder(request) => check_place(author, request.location.as_deref()),
         Command::Reserve(request) if request.pickup_location.is_none() => Err(ApiError::new(
             Code::Forbidden,
             "A clerk puts only the goods of the own location aside. Add `pickup_location`.",
@@ -166,6 +167,18 @@ pub(super) fn check_place(author: &Author, named: Option<&str>) -> Result<(), Ap
         )),
         _ => Ok(()),
     }
+}
+
+/// Keeps a read at the location of a clerk.
+pub(super) fn confine_location(
+    author: &Author,
+    location: &mut Option<Arc<str>>,
+) -> Result<(), ApiError> {
+    check_place(author, location.as_deref())?;
+    if author.is_clerk {
+        location.clone_from(&author.location);
+    }
+    Ok(())
 }
 
 /// Keeps a listing within the channel of a confined author, unless it has only the promises that

@@ -98,8 +98,12 @@ pub(super) fn details(item: &Item) -> api::ItemDetails {
     details.unbooked = item.below_zero();
     details.withheld = item.withheld();
     details.withheld_by = item.withholding_counts().map(withholding_count).collect();
-    let is_unusual =
-        |one: &Shelf| one.safety > 0 || one.bound() > 0 || one.units != 0 && one.location != *MAIN;
+    let is_unusual = |one: &Shelf| {
+        one.safety > 0
+            || one.minimum > 0
+            || one.bound() > 0
+            || one.units != 0 && one.location != *MAIN
+    };
     if item.stored_shelves().iter().any(is_unusual) {
         details.locations = item.used_shelves().map(|shelf| location(item, &shelf)).collect();
     }
@@ -130,7 +134,7 @@ pub(super) fn location(item: &Item, shelf: &Shelf) -> api::ItemLocation {
     let mut shown = api::ItemLocation::default();
     (shown.location, shown.pooled) = (shelf.location.to_string(), shelf.is_pooled);
     (shown.on_hand, shown.unbooked) = (shelf.on_hand(), shelf.unbooked());
-    shown.safety_stock = shelf.safety.into();
+    (shown.safety_stock, shown.minimum) = (shelf.safety.into(), shelf.minimum.into());
     (shown.available, shown.bound) = (Some(item.available_on(shelf)), shelf.bound());
     shown
 }

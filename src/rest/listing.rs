@@ -31,14 +31,15 @@ query_parameters! {
         /// Only items whose title, topic or SKU has words that begin with these, in any order.
         /// Case and accents are ignored. Also the item with exactly this code.
         SEARCH: Custom<(Words, String)> = custom("q", parse_search, search_schema).form_field();
-        /// Only items at or below their reorder point, or only the others.
+        /// Only items at or below their reorder point, or only the others. With `location`: those
+        /// below their minimum there.
         REORDER: Flag = flag("reorder");
         /// Only items with a shelf below zero or with withheld units, or only the others.
         BELOW_ZERO: Flag = flag("below_zero");
         /// Only items with a SKU or a code that another item has, too, or only the others.
         SHARED_CODES: Flag = flag("shared_codes");
-        /// Only items with units or a safety stock at this location. With `in_stock`,
-        /// `available_below` or `reorder`, these judge the units that are available there.
+        /// Only items with units, a safety stock or a minimum at this location. `in_stock`,
+        /// `available_below`, `reorder`, `below_zero` and `sort=available` then judge that shelf.
         LOCATION: Text = Location::LOCATION;
         /// With `location`: only items that are sold out or low there, and that this location
         /// can send; `*` for any. Their `locations` have the units as `refill`.

@@ -166,5 +166,7 @@ fn has_reported(node: &Node, token: &str) -> bool {
 
 /// The channel of a clerk has only what is put aside.
 pub(super) fn has_sales_channel(token: &Token) -> bool {
-    token.channel.is_some() && !token.scopes.iter().any(|name| name == Scope::Clerk.as_str())
+    let is_of_staff =
+        |name: &String| [Scope::Clerk, Scope::Branch].map(Scope::as_str).contains(&&**name);
+    token.channel.is_some() && !token.scopes.iter().any(is_of_staff)
 }

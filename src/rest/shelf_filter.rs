@@ -3,8 +3,14 @@
 //! Alone, `location` lists what lies there. With a filter for available units, that filter judges
 //! the location's shelf, and also finds the items of which it has none.
 
+use std::sync::Arc;
+
 use pygmy_client::api::ItemDetails;
-use pygmy_storage::model::{Item, Shelf};
+use pygmy_storage::{
+    model::{Item, Shelf},
+    query::search::{ListingPage, Position, Sort, SortKey},
+    state::Watch,
+};
 
 use crate::{extract::Params, item_fields, listing::ItemQuery};
 
@@ -17,7 +23,10 @@ pub(super) struct ShelfFilter {
     in_stock: Option<bool>,
     available_below: Option<u64>,
     reorder: Option<bool>,
+    below_zero: Option<bool>,
     refill_from: Option<String>,
+    /// Whether the store has no other location, so that the item's reorder point is this one's.
+    pub(super) is_only_location: bool,
 }
 
 impl ShelfFilter {
@@ -33,26 +42,59 @@ impl ShelfFilter {
         let in_stock = params.get(&ItemQuery::IN_STOCK);
         let reorder = params.get(&ItemQuery::REORDER);
         let available_below = params.get(&ItemQuery::AVAILABLE_BELOW);
-        Some(Self { location, in_stock, available_below, reorder, refill_from })
+        let below_zero = params.get(&ItemQuery::BELOW_ZERO);
+        Some(Self {
+            location,
+            in_stock,
+            available_below,
+            reorder,
+            below_zero,
+            refill_from,
+            is_only_location: false,
+        })
+    }
+
+    /// The few items among which all matches are, if there are such.
+    pub(super) fn watch(&self) -> Option<Watch> {
+        (self.below_zero == Some(true)).then_some(Watch::Doubt)
     }
 
     pub(super) fn matches(&self, item: &Item) -> bool {
-        let judges = self.in_stock.or(self.reorder).is_some() || self.available_below.is_some();
+        let judges = self.in_stock.or(self.reorder).or(self.below_zero).is_some()
+            || self.available_below.is_some();
         if !judges && self.refill_from.is_none() {
             return item.shelf_at(&self.location).is_some_and(|shelf| shelf.is_in_use());
         }
         let (units, is_tracked) = (item.available_at(&self.location), !item.is_untracked);
-        let ahead = units.saturating_add(item.incoming(Some(&self.location)));
-        let is_low = is_tracked && !item.is_inactive && item.reorder_point >= Some(ahead);
         self.in_stock.is_none_or(|wanted| wanted == (units > 0 || !is_tracked))
             && self.available_below.is_none_or(|limit| is_tracked && units < limit)
-            && self.reorder.is_none_or(|wanted| wanted == is_low)
+            && self.reorder.is_none_or(|wanted| wanted == self.is_low(item))
+            && self.below_zero.is_none_or(|wanted| wanted == self.is_doubted(item))
             && (self.refill_from.is_none()
                 || item.used_shelves().any(|it| self.wanted(item, &it) > 0))
     }
 
+    /// Whether the shelf has fewer units than its minimum, even after those on order have arrived.
+    fn is_low(&self, item: &Item) -> bool {
+        let minimum = item.shelf_at(&self.location).map_or(0, |shelf| shelf.minimum);
+        if minimum == 0 {
+            return self.is_only_location && item.needs_reorder();
+        }
+        let incoming = item.incoming(Some(&self.location));
+        let ahead = item.available_at(&self.location).saturating_add(incoming);
+        !item.is_untracked && !item.is_inactive && ahead < minimum.into()
+    }
+
+    /// Whether the shelf is below zero, or a count there withholds units.
+    fn is_doubted(&self, item: &Item) -> bool {
+        item.units_at(&self.location) < 0
+            || item.withholding_counts().any(|count| **count.location == *self.location)
+    }
+
     /// The units that another shelf should send. After that, no customer waits here, and this shelf
-    /// has a unit, has its safety stock, and has left the list of the other filters.
+    /// has a unit, its safety stock and its minimum, and has left the list of the other filters.
+    ///
+    /// The sender keeps its own minimum, and at least one unit, unless a customer waits here.
     fn wanted(&self, item: &Item, from: &Shelf) -> u64 {
         let is_asked = |name: &String| *name == *from.location || name == ANY_LOCATION;
         let is_for_sale = !item.is_untracked && !item.is_inactive;
@@ -60,15 +102,36 @@ impl ShelfFilter {
             return 0;
         }
         let here = item.shelf_at(&self.location);
-        let point = item.reorder_point.filter(|_| self.reorder == Some(true));
-        let levels = [
-            here.as_ref().map(|shelf| shelf.safety.into()),
-            point.map(|units| units.saturating_add(1)),
-            self.available_below,
-        ];
-        let level = if is_for_sale { levels.into_iter().flatten().fold(1, u64::max) } else { 0 };
+        let own_level = here.as_ref().map(|shelf| shelf.safety.max(shelf.minimum).into());
+        let levels = [own_level, self.available_below].into_iter().flatten();
+        let level = if is_for_sale { levels.fold(1, u64::max) } else { 0 };
         let (on_hand, bound) = here.map_or((0, 0), |shelf| (shelf.on_hand(), shelf.bound()));
-        level.saturating_add(bound).saturating_sub(on_hand).min(item.transferable(from))
+        let for_customers = bound.saturating_sub(on_hand);
+        let spare = item.available_on(from).saturating_sub(from.minimum.max(1).into());
+        let lacking = level.saturating_add(bound).saturating_sub(on_hand);
+        lacking.min(spare.max(for_customers)).min(item.transferable(from))
+    }
+
+    /// A page of items by the units that are available here. `all` has every match.
+    pub(super) fn by_available(
+        &self,
+        all: Vec<Arc<Item>>,
+        (sort, after): (Sort, Option<&Position>),
+        limit: usize,
+    ) -> ListingPage {
+        let directed = |key: (u64, u64)| if sort.descending { (!key.0, !key.1) } else { key };
+        let key = |item: &Item| (item.available_at(&self.location), item.id);
+        let after = after.and_then(|position| match position.key {
+            SortKey::Number(units) => Some(directed((units, position.id))),
+            SortKey::Text(_) => None,
+        });
+        let mut rows = all;
+        rows.retain(|item| Some(directed(key(item))) > after);
+        rows.sort_by_cached_key(|item| directed(key(item)));
+        let last = rows.get(limit).and(rows[..limit.min(rows.len())].last()).map(|it| key(it));
+        rows.truncate(limit);
+        let next = last.map(|(units, id)| Position { key: SortKey::Number(units), id });
+        ListingPage { rows, next }
     }
 
     /// Adds what each location should send, also to an item that lies only at `main`. A shelf below

@@ -100,6 +100,9 @@ pub struct ItemLocation {
     /// In a listing with `refill_from`: the units that it should send. Missing if there are none.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub refill: u64,
+    /// The units that it should have available. Missing without a minimum.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub minimum: u64,
 }
 
 /// `POST /v1/transfers`.

@@ -22,10 +22,12 @@ mod item_writes;
 mod items;
 mod journal;
 mod locations;
+mod losses;
 mod machines;
 mod metadata;
 mod new_orders;
 pub(crate) mod object;
+mod open_orders;
 mod orderable;
 mod orders;
 mod papers;
@@ -76,6 +78,7 @@ pub use item_writes::{ItemCodes, NewItemBody, PatchItemBody, PutItemBody};
 pub use items::{ItemDetails, ItemDetailsPage, SharedCode, Topic, Topics};
 pub use journal::{JournalDay, JournalDays, JournalPage, JournalRow};
 pub use locations::{ItemLocation, Location, Locations, PutLocation, Transfer, WithholdingCount};
+pub use losses::{LossRow, Losses};
 pub use machines::{JoinToken, Machine, MachineRole, Machines, NewJoinToken};
 pub use metadata::{
     METADATA_BYTES_MAX, METADATA_ENTRIES_MAX, METADATA_KEY_BYTES_MAX, METADATA_VALUE_BYTES_MAX,
@@ -84,6 +87,9 @@ pub use metadata::{
 pub use new_orders::{NewOrderBody, NewOrderLineBody};
 #[doc(hidden)]
 pub use object::Object;
+pub use open_orders::{
+    OpenOrderGroup, OpenOrders, OrderParcel, OrderParcels, ParcelLine, ShipmentOrigin,
+};
 pub use orderable::{STOCK_SKUS_MAX, Stock, StockLine};
 pub use orders::{
     OrderDetails, OrderDetailsPage, OrderLineDetails, OrderReturn, OrderReturnLine, OrderShipment,

@@ -237,6 +237,9 @@ pub struct OrderShipment {
     /// Where it has happened, if known.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub location: Option<String>,
+    /// Without a `location`: the units that have left other locations than `main`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub origins: Vec<super::ShipmentOrigin>,
 }
 
 /// Units of a line in a shipment or a refund.

@@ -53,12 +53,24 @@ pub struct StockPaper {
     /// The parts of an open count, oldest first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub parts: Vec<StockPaperPart>,
-    /// If the request names the `reference` of a delivery or a transfer: its first 10,000 lines.
+    /// If the request names the `reference`: its first 10,000 lines.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub lines: Vec<StockPaperLine>,
+    /// Whether it was entered as goods on order, and has booked no units under its own reference.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_order: bool,
+    /// The deliveries that have named this order.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub deliveries: Vec<String>,
+    /// The order that this delivery has named.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub order: Option<String>,
+    /// If it is undone only at the requested `location`: the locations at which it is booked.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub elsewhere: Vec<String>,
 }
 
-/// The units of one item in a delivery or a transfer.
+/// The units of one item in a delivery, a transfer or a count.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[non_exhaustive]
@@ -75,11 +87,17 @@ pub struct StockPaperLine {
     /// The end of a transfer.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub to: Option<String>,
-    /// The delivered or moved units. For an expected line, also those of its partial deliveries.
+    /// The delivered, moved or counted units. For an expected line, those of all its deliveries.
     pub quantity: u64,
     /// The units that were expected. Missing if there are none.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub expected: u64,
+    /// By how much a count has changed the shelf.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub difference: Option<i64>,
+    /// The time of its first units, RFC 3339 UTC. Missing if none have arrived.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub happened_at: Option<String>,
 }
 
 /// What one clerk or one file has added to an open count.

@@ -19,10 +19,13 @@ pub struct ChangeStockBody {
     #[serde(default, alias = "on_hand", skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "openapi", schema(maximum = 1_000_000_000_000u64))]
     pub set: Option<u64>,
-    /// `received`, `count`, `damaged`, `returned` or `correction`.
+    /// `received`, `count`, `returned` or `correction`; for a loss `damaged`, `stolen`, `sent_back`
+    /// (to the supplier) or `given_away`.
     #[cfg_attr(
         feature = "openapi",
-        schema(pattern = "^(received|count|damaged|returned|correction)$")
+        schema(
+            pattern = "^(received|count|damaged|stolen|sent_back|given_away|returned|correction)$"
+        )
     )]
     pub reason: String,
     /// The caller's own reference, kept in the ledger.
@@ -78,8 +81,9 @@ pub struct LedgerDetailsPage {
 pub struct LedgerRowDetails {
     /// Added units; removed ones if negative.
     pub delta: i64,
-    /// `sold`, `cancelled`, `received`, `count`, `damaged`, `returned`, `correction`, `restock`,
-    /// `deleted` or `transfer`. With `location` also `shipped`, `unshipped` and `committed`.
+    /// `sold`, `cancelled`, `received`, `count`, `damaged`, `stolen`, `sent_back`, `given_away`,
+    /// `returned`, `correction`, `restock`, `deleted` or `transfer`. With `location` also
+    /// `shipped`, `unshipped` and `committed`.
     pub reason: String,
     /// The reference in the request that changed the stock, or that of the order.
     #[serde(default, skip_serializing_if = "Option::is_none")]

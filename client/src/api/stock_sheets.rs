@@ -203,4 +203,7 @@ pub struct StockReportLine {
     /// The units that the delivery's order still lacks. Missing if there are none.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub incoming: u64,
+    /// For a transfer: the units on hand at its end afterwards.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub to_on_hand: Option<u64>,
 }

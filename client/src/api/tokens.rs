@@ -32,6 +32,8 @@ pub enum Scope {
     Clerk,
     /// Like `Channel`, and create items, add codes to them and change their stock.
     Shop,
+    /// Like `Clerk`, and see and hand over the orders of that location, with its ledger and sales.
+    Branch,
 }
 
 /// Released clients that were generated from the document refuse further values of `Scope`, so the
@@ -84,6 +86,7 @@ impl Scope {
         Self::Channel,
         Self::Clerk,
         Self::Shop,
+        Self::Branch,
     ];
 
     /// The name in JSON.
@@ -100,6 +103,7 @@ impl Scope {
             Self::Channel => "channel",
             Self::Clerk => "clerk",
             Self::Shop => "shop",
+            Self::Branch => "branch",
         }
     }
 
@@ -115,17 +119,17 @@ impl Scope {
             || match other {
                 Self::Read | Self::Monitoring => !self.is_narrow(),
                 Self::Catalog => {
-                    !self.is_narrow()
-                        || matches!(self, Self::Checkout | Self::Channel | Self::Clerk | Self::Shop)
+                    !self.is_narrow() || matches!(self, Self::Checkout) || self.has_own_field()
                 }
                 Self::Checkout => self == Self::Order,
                 Self::Channel => matches!(self, Self::Order | Self::Shop),
+                Self::Clerk => self == Self::Branch,
                 Self::Order
                 | Self::Stock
                 | Self::Admin
                 | Self::Backup
-                | Self::Clerk
-                | Self::Shop => false,
+                | Self::Shop
+                | Self::Branch => false,
             }
     }
 
@@ -137,17 +141,18 @@ impl Scope {
 
     /// Released programs refuse these names in both lists.
     fn has_own_field(self) -> bool {
-        matches!(self, Self::Channel | Self::Clerk | Self::Shop)
+        matches!(self, Self::Channel | Self::Clerk | Self::Shop | Self::Branch)
     }
 }
 
-/// The wide scopes, the narrow ones, and whether there are `channel`, `clerk` and `shop`.
-fn divide(all: Vec<Scope>) -> (Vec<Scope>, Vec<Scope>, [bool; 3]) {
+/// The wide scopes, the narrow ones, and which of those with fields of their own there are.
+fn divide(all: Vec<Scope>) -> (Vec<Scope>, Vec<Scope>, [bool; 4]) {
     let listed = all.iter().filter(|scope| !scope.has_own_field());
     let (narrow, wide) = listed.partition(|scope| scope.is_narrow());
     // A program may ask for all scopes that its client knows.
     let has = |scope| all.contains(&scope) && !all.contains(&Scope::Admin);
-    (wide, narrow, [all.contains(&Scope::Channel), has(Scope::Clerk), has(Scope::Shop)])
+    let [clerk, shop, branch] = [Scope::Clerk, Scope::Shop, Scope::Branch].map(has);
+    (wide, narrow, [all.contains(&Scope::Channel), clerk, shop, branch])
 }
 
 /// `POST /v1/tokens`.
@@ -188,11 +193,22 @@ pub struct CreateToken {
     /// Whether it has the scope `shop`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub shop: bool,
+    /// Whether it has the scope `branch`, for the goods and the orders of its location.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub branch: bool,
+    /// The address under which a device reaches the web pages, such as `https://stock.example`.
+    /// With it, the reply has a link that signs one device in, and its secret allows nothing else.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(pattern = r"^https?://[A-Za-z0-9._:\[\]-]{1,200}/?$"))]
+    pub sign_in_url: Option<String>,
 }
 
 impl CreateToken {
     /// The longest `ttl_seconds`: ten years.
     pub const TTL_SECONDS_MAX: u64 = 3650 * 86_400;
+
+    /// The time in which a link for signing in can be used: a day.
+    pub const LINK_TTL_SECONDS: u64 = 86_400;
 
     /// The `location` of a token that belongs to none.
     pub const ANY_LOCATION: &str = "any";
@@ -202,7 +218,7 @@ impl CreateToken {
 
     /// A request for a token.
     pub fn new(name: impl Into<String>, scopes: Vec<Scope>) -> Self {
-        let (scopes, narrow_scopes, [channel_only, clerk, shop]) = divide(scopes);
+        let (scopes, narrow_scopes, [channel_only, clerk, shop, branch]) = divide(scopes);
         Self {
             name: name.into(),
             scopes,
@@ -213,6 +229,8 @@ impl CreateToken {
             channel_only,
             clerk,
             shop,
+            branch,
+            sign_in_url: None,
         }
     }
 }
@@ -226,12 +244,19 @@ pub struct CreatedToken {
     pub name: String,
     /// The value for `Authorization: Bearer`. The store cannot show it again.
     pub secret: String,
+    /// With `sign_in_url`: the link that signs one device in, within 24 hours.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub link: Option<String>,
+    /// That link as a QR code: a text for each row, with `1` for a dark square and `0` for a light
+    /// one. Draw it with a light margin of four squares.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub qr_code: Vec<String>,
 }
 
 impl CreatedToken {
     #[doc(hidden)]
     pub fn new(name: String, secret: String) -> Self {
-        Self { name, secret }
+        Self { name, secret, ..Self::default() }
     }
 }
 
@@ -274,12 +299,18 @@ pub struct Token {
     /// Whether it has the scope `shop`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub shop: bool,
+    /// Whether it has the scope `branch`, for the goods and the orders of its location.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub branch: bool,
+    /// While its link for signing in is unused: the end of that link, RFC 3339 UTC.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub link_expires_at: Option<String>,
 }
 
 impl Token {
     #[doc(hidden)]
     pub fn new(name: String, scopes: Vec<Scope>, created_at: String) -> Self {
-        let (scopes, narrow_scopes, [channel_only, clerk, shop]) = divide(scopes);
+        let (scopes, narrow_scopes, [channel_only, clerk, shop, branch]) = divide(scopes);
         Self {
             name,
             scopes,
@@ -288,6 +319,7 @@ impl Token {
             channel_only,
             clerk,
             shop,
+            branch,
             ..Self::default()
         }
     }
@@ -340,6 +372,12 @@ pub struct Identity {
     /// Whether it has the scope `shop`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub shop: bool,
+    /// Whether it has the scope `branch`, for the goods and the orders of its location.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub branch: bool,
+    /// Whether the secret is that of a link, which allows only `POST /v1/sign-in`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub sign_in: bool,
 }
 
 impl Identity {
@@ -348,8 +386,8 @@ impl Identity {
         let includes = |all: &[Scope], scope: Scope| all.iter().any(|one| one.includes(scope));
         let held = || Scope::ALL.iter().copied().filter(|scope| includes(granted, *scope));
         let scopes: Vec<_> = held().filter(|scope| !scope.is_narrow()).collect();
-        let (_, narrow_scopes, [channel_only, clerk, shop]) =
+        let (_, narrow_scopes, [channel_only, clerk, shop, branch]) =
             divide(held().filter(|scope| !includes(&scopes, *scope)).collect());
-        Self { name, scopes, narrow_scopes, channel_only, clerk, shop, ..Self::default() }
+        Self { name, scopes, narrow_scopes, channel_only, clerk, shop, branch, ..Self::default() }
     }
 }

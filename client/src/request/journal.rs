@@ -5,7 +5,7 @@ use reqwest::Method;
 use super::{Parts, Request};
 use crate::{
     SourceFilter,
-    api::{JournalDays, JournalPage, SalesReport},
+    api::{JournalDays, JournalPage, Losses, SalesReport},
 };
 
 requests! {
@@ -23,6 +23,11 @@ requests! {
     GetSales<'a>(filter: &'a JournalFilter, by: &'a [&'a str]) -> SalesReport {
         let by = (!by.is_empty()).then(|| by.join(","));
         Parts::new(Method::GET, &["sales"]).journal(filter).query("by", by)
+    }
+
+    /// Reads the units that were written off, by reason and location. The reply has no pages.
+    GetLosses<'a>(filter: &'a JournalFilter) -> Losses {
+        Parts::new(Method::GET, &["losses"]).journal(filter)
     }
 }
 

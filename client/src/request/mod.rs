@@ -40,11 +40,14 @@ pub use self::{
         AddCodes, CreateItem, CreateItems, DeleteItem, GetAvailability, GetItem, GetItems,
         GetPrices, ListItems, ListTopics, SetItem, Take, UpdateItem, UpdateItemOfSku,
     },
-    journal::{GetSales, JournalFilter, ListJournal, ListJournalDays},
+    journal::{GetLosses, GetSales, JournalFilter, ListJournal, ListJournalDays},
     locations::{BookTransfer, DeleteLocation, ListLocations, SetLocation},
     machines::{CreateJoinToken, GetMachines, RevokeJoinToken, RotateSecret},
     order_changes::{Cancel, Edit, EraseOrder, Refund, Return, Ship, Unship},
-    orders::{GetOrder, ListOrders, PatchOrder, PlaceOrder, PlaceOrders, ReturnWithoutOrder},
+    orders::{
+        GetOpenOrders, GetOrder, GetParcels, ListOrders, PatchOrder, PlaceOrder, PlaceOrders,
+        ReturnWithoutOrder,
+    },
     past_orders::ImportOrders,
     policy::{
         GetCurrency, GetPolicy, GetStockPolicy, GetTimeZone, PutStockPolicy, SetCurrency,
@@ -56,7 +59,7 @@ pub use self::{
     stock::{
         AdjustStock, BookStock, CheckStockFile, DismissWithheld, ListLedgerDetails, ListPapers,
     },
-    tokens::{GetIdentity, IssueToken, ListTokens, RevokeToken},
+    tokens::{GetIdentity, IssueToken, ListTokens, RevokeToken, SignIn},
 };
 pub use crate::request_error::RequestError;
 use crate::{Client, Pending, Precondition, decode};

@@ -55,6 +55,10 @@ requests! {
             source,
             pickup_location,
             unknown_sku,
+            fulfillment_location,
+            shop_number,
+            sold_from,
+            sold_to,
         } = filter;
         Parts::new(Method::GET, &["orders"])
             .query("item", query.item)
@@ -73,6 +77,18 @@ requests! {
             .query("sort", newest_first.then_some("-id"))
             .query("pickup_location", pickup_location.as_ref())
             .query("unknown_sku", unknown_sku.as_ref())
+            .query("fulfillment_location", fulfillment_location.as_ref())
+            .query("shop_number", shop_number.as_ref())
+            .query("sold_from", sold_from.as_ref())
+            .query("sold_to", sold_to.as_ref())
             .source(source)
+    }
+
+    /// Counts the open orders by their work, location and channel.
+    GetOpenOrders() -> api::OpenOrders { Parts::new(Method::GET, &["open-orders"]) }
+
+    /// Reads when and where the goods of a channel order have left, and have come back.
+    GetParcels(id: u64) -> api::OrderParcels {
+        Parts::new(Method::GET, &["orders", &id.to_string(), "parcels"])
     }
 }

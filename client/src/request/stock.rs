@@ -93,6 +93,11 @@ impl<'a> BookStock<'a> {
         Self { collection: "safety-stocks", sheet, dry_run: false }
     }
 
+    /// A request that sets the units which a location should have available.
+    pub fn minimum(sheet: &'a StockSheet) -> Self {
+        Self { collection: "minimums", sheet, dry_run: false }
+    }
+
     /// With `true` the store reports the effect, and changes nothing.
     #[must_use]
     pub fn dry_run(self, dry_run: bool) -> Self {

@@ -18,6 +18,9 @@ requests! {
         Parts::new(Method::POST, &["tokens"]).body(token)
     }
 
+    /// Gives the client, whose token is the secret of a link, the lasting secret of that token.
+    SignIn() -> CreatedToken { Parts::new(Method::POST, &["sign-in"]) }
+
     /// Revokes a token.
     RevokeToken<'a>(name: &'a str) -> () {
         Parts::new(Method::DELETE, &["tokens", name]).without_reply()

@@ -610,6 +610,23 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/losses": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** Adds up the units that were written off, by reason and location */
+        get: operations["get_losses"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/metrics/orders": {
         parameters: {
             query?: never;
@@ -636,6 +653,40 @@ export interface paths {
         };
         /** Returns the rate and latency of requests to this node or facade in the last hour */
         get: operations["get_request_history"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/minimums": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Sets the units that a location should have available: all lines or none */
+        post: operations["set_minimums"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/open-orders": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** Counts the orders with unshipped units, by work, location and channel */
+        get: operations["count_open_orders"];
         put?: never;
         post?: never;
         delete?: never;
@@ -759,6 +810,23 @@ export interface paths {
         put?: never;
         /** Erases personal data from an order and its reservation */
         post: operations["erase_order"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/orders/{id}/parcels": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** Shows when and where the goods of a channel order have left, and have come back */
+        get: operations["get_order_parcels"];
+        put?: never;
+        post?: never;
         delete?: never;
         options?: never;
         head?: never;
@@ -1055,6 +1123,23 @@ export interface paths {
         get: operations["get_sales"];
         put?: never;
         post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/sign-in": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Exchanges the secret of a link for the lasting secret of its token */
+        post: operations["sign_in"];
         delete?: never;
         options?: never;
         head?: never;
@@ -1361,7 +1446,7 @@ export interface components {
             new_goods?: boolean | null;
             /** @description A remark for the ledger, such as the cause of a loss. At most 200 bytes in UTF-8. */
             note?: string | null;
-            /** @description `received`, `count`, `damaged`, `returned` or `correction`. */
+            /** @description `received`, `count`, `returned` or `correction`; for a loss `damaged`, `stolen`, `sent_back` (to the supplier) or `given_away`. */
             reason: string;
             /** @description The caller's own reference, kept in the ledger. At most 200 bytes in UTF-8. */
             reference?: string | null;
@@ -1843,6 +1928,8 @@ export interface components {
         Consistency: "linearizable" | "session" | "stale";
         /** @description `POST /v1/tokens`. */
         CreateToken: {
+            /** @description Whether it has the scope `branch`, for the goods and the orders of its location. */
+            branch?: boolean;
             /** @description The channel of the reservations and orders that it makes. */
             channel?: string | null;
             /** @description Whether it has the scope `channel`, for the sales of its channel only. */
@@ -1859,6 +1946,8 @@ export interface components {
             scopes?: components["schemas"]["Scope"][];
             /** @description Whether it has the scope `shop`. */
             shop?: boolean;
+            /** @description The address under which a device reaches the web pages, such as `https://stock.example`. With it, the reply has a link that signs one device in, and its secret allows nothing else. */
+            sign_in_url?: string | null;
             /**
              * Format: int64
              * @description Seconds until it expires; without it, never.
@@ -1867,8 +1956,12 @@ export interface components {
         };
         /** @description The reply to a `CreateToken`. */
         CreatedToken: {
+            /** @description With `sign_in_url`: the link that signs one device in, within 24 hours. */
+            link?: string | null;
             /** @description Its name. */
             name: string;
+            /** @description That link as a QR code: a text for each row, with `1` for a dark square and `0` for a light one. Draw it with a light margin of four squares. */
+            qr_code?: string[];
             /** @description The value for `Authorization: Bearer`. The store cannot show it again. */
             secret: string;
         };
@@ -2061,6 +2154,8 @@ export interface components {
         };
         /** @description `GET /v1/identity`: the client, as the store sees it. */
         Identity: {
+            /** @description Whether it has the scope `branch`, for the goods and the orders of its location. */
+            branch?: boolean;
             /** @description The channel of the reservations and orders that it makes. */
             channel?: string | null;
             /** @description Whether it has the scope `channel`, for the sales of its channel only. */
@@ -2082,6 +2177,8 @@ export interface components {
             scopes: components["schemas"]["Scope"][];
             /** @description Whether it has the scope `shop`. */
             shop?: boolean;
+            /** @description Whether the secret is that of a link, which allows only `POST /v1/sign-in`. */
+            sign_in?: boolean;
         };
         /** @description The reports of a token that had an outdated revision. */
         IgnoredReports: {
@@ -2343,6 +2440,11 @@ export interface components {
             location: string;
             /**
              * Format: int64
+             * @description The units that it should have available. Missing without a minimum.
+             */
+            minimum?: number;
+            /**
+             * Format: int64
              * @description Units on its shelf.
              */
             on_hand: number;
@@ -2562,7 +2664,7 @@ export interface components {
             order?: number | null;
             /** @description For a transfer: the location at its other end. */
             other_location?: string | null;
-            /** @description `sold`, `cancelled`, `received`, `count`, `damaged`, `returned`, `correction`, `restock`, `deleted` or `transfer`. With `location` also `shipped`, `unshipped` and `committed`. */
+            /** @description `sold`, `cancelled`, `received`, `count`, `damaged`, `stolen`, `sent_back`, `given_away`, `returned`, `correction`, `restock`, `deleted` or `transfer`. With `location` also `shipped`, `unshipped` and `committed`. */
             reason: string;
             /** @description The reference in the request that changed the stock, or that of the order. */
             reference?: string | null;
@@ -2652,6 +2754,28 @@ export interface components {
             Time?: string | null;
             Title?: string | null;
             Topic?: string | null;
+        };
+        /** @description The losses with one reason at one location. */
+        LossRow: {
+            /** @description The location. */
+            location: string;
+            /** @description `damaged`, `stolen`, `sent_back` or `given_away`. */
+            reason: string;
+            /**
+             * Format: int64
+             * @description Their units.
+             */
+            units: number;
+            /**
+             * Format: int64
+             * @description The number of its rows in the ledger.
+             */
+            write_offs: number;
+        };
+        /** @description `GET /v1/losses`. */
+        Losses: {
+            /** @description By reason, and then by location. */
+            rows: components["schemas"]["LossRow"][];
         };
         /** @description One of `Machines`. */
         Machine: {
@@ -3097,6 +3221,30 @@ export interface components {
             /** @description Unless it is `false`, only one such return is booked with this `reference`. */
             unique_reference?: boolean | null;
         };
+        /** @description The open orders of one channel that wait for the same work at one location. */
+        OpenOrderGroup: {
+            /** @description Their channel; missing without one. */
+            channel?: string | null;
+            /** @description `to_ship`, `to_collect` or `waiting`, as in the filter `fulfillment`. */
+            fulfillment: string;
+            /** @description Where they are collected or shipped. */
+            fulfillment_location: string;
+            /**
+             * Format: date-time
+             * @description The time of the sale of the first one, RFC 3339 UTC.
+             */
+            oldest_at: string;
+            /**
+             * Format: int64
+             * @description Their number.
+             */
+            orders: number;
+        };
+        /** @description `GET /v1/open-orders`. */
+        OpenOrders: {
+            /** @description By work, then by location, then by channel. */
+            groups: components["schemas"]["OpenOrderGroup"][];
+        };
         /**
          * @description An order.
          *
@@ -3361,6 +3509,25 @@ export interface components {
             /** @description The rows. */
             orders: components["schemas"]["Order"][];
         };
+        /** @description The units of a channel order that have left a location at one time, or have arrived there. */
+        OrderParcel: {
+            /**
+             * Format: date-time
+             * @description The time, RFC 3339 UTC.
+             */
+            at: string;
+            /** @description Its items. */
+            lines: components["schemas"]["ParcelLine"][];
+            /** @description The location. */
+            location: string;
+        };
+        /** @description `GET /v1/orders/{id}/parcels`. */
+        OrderParcels: {
+            /** @description What is back in the stock, oldest first. */
+            returned: components["schemas"]["OrderParcel"][];
+            /** @description What has left, oldest first. Units that were reported without their own time share the time at which the last of them were reported. */
+            shipped: components["schemas"]["OrderParcel"][];
+        };
         /** @description The result of one order of a batch, with all fields of the order. */
         OrderResult: {
             order?: components["schemas"]["Order"] | null;
@@ -3474,6 +3641,8 @@ export interface components {
             lines: components["schemas"]["OrderShipmentLine"][];
             /** @description Where it has happened, if known. */
             location?: string | null;
+            /** @description Without a `location`: the units that have left other locations than `main`. */
+            origins?: components["schemas"]["ShipmentOrigin"][];
             /** @description The reference, if the request had one. */
             reference?: string | null;
             /**
@@ -3502,6 +3671,19 @@ export interface components {
             /**
              * Format: int64
              * @description Units.
+             */
+            quantity: number;
+        };
+        /** @description The units of one item in a parcel. */
+        ParcelLine: {
+            /**
+             * Format: int64
+             * @description The item number.
+             */
+            item: number;
+            /**
+             * Format: int64
+             * @description Its units.
              */
             quantity: number;
         };
@@ -4195,6 +4377,8 @@ export interface components {
              * @description Log time of the creation, RFC 3339 UTC.
              */
             created_at: string;
+            /** @description The currency of its amounts; missing if the store had none. */
+            currency?: string | null;
             /**
              * Format: int32
              * @description The decimals of the amounts of this reservation. Missing if they are 2.
@@ -4463,6 +4647,21 @@ export interface components {
             /** @description Unless it is `false`, the order gets only one change of this kind with this `reference`. */
             unique_reference?: boolean | null;
         };
+        /** @description The units of one item that a shipment has taken from a location. */
+        ShipmentOrigin: {
+            /**
+             * Format: int64
+             * @description The item number.
+             */
+            item: number;
+            /** @description The location. */
+            location: string;
+            /**
+             * Format: int64
+             * @description Its units.
+             */
+            quantity: number;
+        };
         /** @description The stock under some SKUs at one log index. */
         Stock: {
             /** @description The cluster in which the index is valid. A restore changes it. */
@@ -4519,6 +4718,10 @@ export interface components {
         };
         /** @description All that one reference has delivered, moved or counted. */
         StockPaper: {
+            /** @description The deliveries that have named this order. */
+            deliveries?: string[];
+            /** @description If it is undone only at the requested `location`: the locations at which it is booked. */
+            elsewhere?: string[];
             /**
              * Format: int64
              * @description The units that a count has found beyond the books. Missing if there are none.
@@ -4534,12 +4737,14 @@ export interface components {
              * @description The units of an expected delivery that have not arrived. Missing if there are none.
              */
             incoming?: number;
+            /** @description Whether it was entered as goods on order, and has booked no units under its own reference. */
+            is_order?: boolean;
             /**
              * Format: int64
              * @description The number of its items.
              */
             items: number;
-            /** @description If the request names the `reference` of a delivery or a transfer: its first 10,000 lines. */
+            /** @description If the request names the `reference`: its first 10,000 lines. */
             lines?: components["schemas"]["StockPaperLine"][];
             /** @description Where it has happened; for a transfer, its starts. */
             locations: string[];
@@ -4548,6 +4753,8 @@ export interface components {
              * @description The units that a count has missed. Missing if there are none.
              */
             missing?: number;
+            /** @description The order that this delivery has named. */
+            order?: string | null;
             /** @description The parts of an open count, oldest first. */
             parts?: components["schemas"]["StockPaperPart"][];
             /** @description If the request names the `reference` of a count: the first 10,000 shelves that it has left as they were, and that were not counted since. Their `quantity` is that of the books. */
@@ -4564,13 +4771,23 @@ export interface components {
              */
             units: number;
         };
-        /** @description The units of one item in a delivery or a transfer. */
+        /** @description The units of one item in a delivery, a transfer or a count. */
         StockPaperLine: {
+            /**
+             * Format: int64
+             * @description By how much a count has changed the shelf.
+             */
+            difference?: number | null;
             /**
              * Format: int64
              * @description The units that were expected. Missing if there are none.
              */
             expected?: number;
+            /**
+             * Format: date-time
+             * @description The time of its first units, RFC 3339 UTC. Missing if none have arrived.
+             */
+            happened_at?: string | null;
             /**
              * Format: int64
              * @description The item number.
@@ -4580,7 +4797,7 @@ export interface components {
             location: string;
             /**
              * Format: int64
-             * @description The delivered or moved units. For an expected line, also those of its partial deliveries.
+             * @description The delivered, moved or counted units. For an expected line, those of all its deliveries.
              */
             quantity: number;
             /** @description The item's SKU. */
@@ -4712,6 +4929,11 @@ export interface components {
             status: string;
             /** @description The first 60 characters of its title. */
             title: string;
+            /**
+             * Format: int64
+             * @description For a transfer: the units on hand at its end afterwards.
+             */
+            to_on_hand?: number | null;
         };
         /** @description `POST /v1/deliveries`, `POST /v1/counts` and `POST /v1/safety-stocks`. */
         StockSheet: {
@@ -4791,6 +5013,8 @@ export interface components {
         };
         /** @description A token without its secret. */
         Token: {
+            /** @description Whether it has the scope `branch`, for the goods and the orders of its location. */
+            branch?: boolean;
             /** @description The channel of the reservations and orders that it makes. */
             channel?: string | null;
             /** @description Whether it has the scope `channel`, for the sales of its channel only. */
@@ -4807,6 +5031,11 @@ export interface components {
              * @description The time at which it expires, RFC 3339 UTC; missing for never.
              */
             expires_at?: string | null;
+            /**
+             * Format: date-time
+             * @description While its link for signing in is unused: the end of that link, RFC 3339 UTC.
+             */
+            link_expires_at?: string | null;
             /** @description The location of its facts that name none. */
             location?: string | null;
             /** @description Its name. */
@@ -5013,6 +5242,8 @@ export type LineProblem = components['schemas']['LineProblem'];
 export type Location = components['schemas']['Location'];
 export type Locations = components['schemas']['Locations'];
 export type Lookup = components['schemas']['Lookup'];
+export type LossRow = components['schemas']['LossRow'];
+export type Losses = components['schemas']['Losses'];
 export type Machine = components['schemas']['Machine'];
 export type MachineRole = components['schemas']['MachineRole'];
 export type Machines = components['schemas']['Machines'];
@@ -5035,12 +5266,16 @@ export type NewOrderBatch = components['schemas']['NewOrderBatch'];
 export type NewOrderLine = components['schemas']['NewOrderLine'];
 export type NewReservation = components['schemas']['NewReservation'];
 export type NewReturn = components['schemas']['NewReturn'];
+export type OpenOrderGroup = components['schemas']['OpenOrderGroup'];
+export type OpenOrders = components['schemas']['OpenOrders'];
 export type Order = components['schemas']['Order'];
 export type OrderAddition = components['schemas']['OrderAddition'];
 export type OrderBatch = components['schemas']['OrderBatch'];
 export type OrderHistory = components['schemas']['OrderHistory'];
 export type OrderLine = components['schemas']['OrderLine'];
 export type OrderPage = components['schemas']['OrderPage'];
+export type OrderParcel = components['schemas']['OrderParcel'];
+export type OrderParcels = components['schemas']['OrderParcels'];
 export type OrderResult = components['schemas']['OrderResult'];
 export type OrderResultStatus = components['schemas']['OrderResultStatus'];
 export type OrderReturn = components['schemas']['OrderReturn'];
@@ -5048,6 +5283,7 @@ export type OrderReturnLine = components['schemas']['OrderReturnLine'];
 export type OrderSample = components['schemas']['OrderSample'];
 export type OrderShipment = components['schemas']['OrderShipment'];
 export type OrderShipmentLine = components['schemas']['OrderShipmentLine'];
+export type ParcelLine = components['schemas']['ParcelLine'];
 export type PastNamesake = components['schemas']['PastNamesake'];
 export type PastOrder = components['schemas']['PastOrder'];
 export type PastOrderLine = components['schemas']['PastOrderLine'];
@@ -5085,6 +5321,7 @@ export type SalesRow = components['schemas']['SalesRow'];
 export type Scope = components['schemas']['Scope'];
 export type SharedCode = components['schemas']['SharedCode'];
 export type ShipOrder = components['schemas']['ShipOrder'];
+export type ShipmentOrigin = components['schemas']['ShipmentOrigin'];
 export type Stock = components['schemas']['Stock'];
 export type StockLine = components['schemas']['StockLine'];
 export type StockPaper = components['schemas']['StockPaper'];
@@ -5622,6 +5859,10 @@ export interface operations {
                 location?: string;
                 /** @description `true`: the expected deliveries, or the open counts. */
                 open?: boolean;
+                /** @description `true`: the goods on order, also the orders that have arrived. An item keeps its last four of those. */
+                orders?: boolean;
+                /** @description Only those whose reference contains this text. Case and accents are ignored. */
+                q?: string;
                 /** @description The maximum number of rows on the page. */
                 limit?: number;
                 /** @description The `next_cursor` of the previous page. */
@@ -5733,6 +5974,10 @@ export interface operations {
                 location?: string;
                 /** @description `true`: the expected deliveries, or the open counts. */
                 open?: boolean;
+                /** @description `true`: the goods on order, also the orders that have arrived. An item keeps its last four of those. */
+                orders?: boolean;
+                /** @description Only those whose reference contains this text. Case and accents are ignored. */
+                q?: string;
                 /** @description The maximum number of rows on the page. */
                 limit?: number;
                 /** @description The `next_cursor` of the previous page. */
@@ -5938,13 +6183,13 @@ export interface operations {
                 active?: boolean;
                 /** @description Only items whose title, topic or SKU has words that begin with these, in any order. Case and accents are ignored. Also the item with exactly this code. */
                 q?: string;
-                /** @description Only items at or below their reorder point, or only the others. */
+                /** @description Only items at or below their reorder point, or only the others. With `location`: those below their minimum there. */
                 reorder?: boolean;
                 /** @description Only items with a shelf below zero or with withheld units, or only the others. */
                 below_zero?: boolean;
                 /** @description Only items with a SKU or a code that another item has, too, or only the others. */
                 shared_codes?: boolean;
-                /** @description Only items with units or a safety stock at this location. With `in_stock`, `available_below` or `reorder`, these judge the units that are available there. */
+                /** @description Only items with units, a safety stock or a minimum at this location. `in_stock`, `available_below`, `reorder`, `below_zero` and `sort=available` then judge that shelf. */
                 location?: string;
                 /** @description With `location`: only items that are sold out or low there, and that this location can send; `*` for any. Their `locations` have the units as `refill`. */
                 refill_from?: string;
@@ -6538,6 +6783,41 @@ export interface operations {
             };
         };
     };
+    get_losses: {
+        parameters: {
+            query?: {
+                /** @description Only rows from this time on. A date means its first moment. */
+                from?: string;
+                /** @description Only rows before this time. A date means its first moment. */
+                to?: string;
+                /** @description The time zone of dates, such as `Europe/Berlin`. Default: that of the store. */
+                time_zone?: string;
+                /** @description Only what is at this location; in a ledger, its movements. */
+                location?: string;
+                /** @description `linearizable`: the reply reflects every write that was confirmed before the request. `session`: it reflects at least `min_index`. `stale`: it reflects the state of the replica. */
+                consistency?: components["schemas"]["Consistency"];
+                /** @description With `session`: the lowest index to answer from, the `Pygmy-Index` of an earlier reply. */
+                min_index?: number;
+                /** @description With `stale`: the maximum age of the state in milliseconds. The reply reflects every write that was confirmed earlier than that. */
+                max_staleness_ms?: number;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description All rows */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Losses"];
+                };
+            };
+        };
+    };
     get_order_history: {
         parameters: {
             query?: never;
@@ -6578,15 +6858,90 @@ export interface operations {
             };
         };
     };
+    set_minimums: {
+        parameters: {
+            query?: {
+                /** @description `true`: report the effect, but change nothing. */
+                dry_run?: boolean;
+                /** @description For a file: the field `reference`. */
+                reference?: string;
+                /** @description For a file: the field `happened_at`. */
+                happened_at?: string;
+                /** @description The columns of a file, as in `Code=sku,Found=quantity`. */
+                map?: string;
+                /** @description The encoding of a file, such as `windows-1252`. */
+                encoding?: string;
+                /** @description The mark before decimals. */
+                decimal?: "point" | "comma";
+                /** @description For a file: the field `location`. */
+                location?: string;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["StockSheet"];
+                "text/csv": string;
+            };
+        };
+        responses: {
+            /** @description The result for each item */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["StockReport"];
+                };
+            };
+        };
+    };
+    count_open_orders: {
+        parameters: {
+            query?: {
+                /** @description `linearizable`: the reply reflects every write that was confirmed before the request. `session`: it reflects at least `min_index`. `stale`: it reflects the state of the replica. */
+                consistency?: components["schemas"]["Consistency"];
+                /** @description With `session`: the lowest index to answer from, the `Pygmy-Index` of an earlier reply. */
+                min_index?: number;
+                /** @description With `stale`: the maximum age of the state in milliseconds. The reply reflects every write that was confirmed earlier than that. */
+                max_staleness_ms?: number;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description All groups */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["OpenOrders"];
+                };
+            };
+        };
+    };
     list_orders: {
         parameters: {
             query?: {
+                /** @description Only the order with this number, if it matches the other filters. */
+                id?: number;
                 /** @description Only orders with a line of this item. */
                 item?: number;
                 /** @description In place of `item`: the item that has this SKU now. */
                 sku?: string;
-                /** @description Only orders that are ready, or only those that wait for stock. Without `pickup_location`, the ready ones are those that are to be packed. */
-                fulfillment?: "ready" | "waiting";
+                /** @description Only orders with unshipped units: all (`open`), those that are ready for a parcel (`to_ship`) or for their customer (`to_collect`), or those that wait for stock. `ready` has those that Pygmy keeps and that are to be packed, or with `pickup_location` all that are ready there. */
+                fulfillment?: "ready" | "waiting" | "to_ship" | "to_collect" | "open";
+                /** @description Only orders of this location: those that are collected there, and the others if their sale names it. An order without any location belongs to `main`. */
+                fulfillment_location?: string;
+                /** @description Only orders whose reference ends with a colon and this text: `1050` finds `web:1050`. */
+                shop_number?: string;
+                /** @description Only orders that are cancelled as a whole or in all of their units, as by their shop, or only the others. */
+                cancelled?: boolean;
                 /** @description Only open orders that are bound to this location. */
                 pickup_location?: string;
                 /** @description Only channel orders whose sales wait for an item with this SKU; `*` for any. */
@@ -6605,6 +6960,10 @@ export interface operations {
                 from?: string;
                 /** @description Only orders placed before this time. A date means its first moment. */
                 to?: string;
+                /** @description In place of `from`: by the time of the sale, which is `happened_at` if there is one. */
+                sold_from?: string;
+                /** @description In place of `to`, in the same way. */
+                sold_to?: string;
                 /** @description The time zone of dates, such as `Europe/Berlin`. Default: that of the store. */
                 time_zone?: string;
                 /** @description `id`: the oldest orders first; `-id`: the newest first. */
@@ -6784,7 +7143,10 @@ export interface operations {
     };
     cancel_order: {
         parameters: {
-            query?: never;
+            query?: {
+                /** @description `true`: report the effect, but change nothing. */
+                dry_run?: boolean;
+            };
             header?: never;
             path: {
                 /**
@@ -6814,7 +7176,10 @@ export interface operations {
     };
     edit_order: {
         parameters: {
-            query?: never;
+            query?: {
+                /** @description `true`: report the effect, but change nothing. */
+                dry_run?: boolean;
+            };
             header?: never;
             path: {
                 /**
@@ -6872,9 +7237,45 @@ export interface operations {
             };
         };
     };
+    get_order_parcels: {
+        parameters: {
+            query?: {
+                /** @description `linearizable`: the reply reflects every write that was confirmed before the request. `session`: it reflects at least `min_index`. `stale`: it reflects the state of the replica. */
+                consistency?: components["schemas"]["Consistency"];
+                /** @description With `session`: the lowest index to answer from, the `Pygmy-Index` of an earlier reply. */
+                min_index?: number;
+                /** @description With `stale`: the maximum age of the state in milliseconds. The reply reflects every write that was confirmed earlier than that. */
+                max_staleness_ms?: number;
+            };
+            header?: never;
+            path: {
+                /**
+                 * @description The order number
+                 * @example 1
+                 */
+                id: number;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The parcels */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["OrderParcels"];
+                };
+            };
+        };
+    };
     refund_order: {
         parameters: {
-            query?: never;
+            query?: {
+                /** @description `true`: report the effect, but change nothing. */
+                dry_run?: boolean;
+            };
             header?: never;
             path: {
                 /**
@@ -6904,7 +7305,10 @@ export interface operations {
     };
     return_order: {
         parameters: {
-            query?: never;
+            query?: {
+                /** @description `true`: report the effect, but change nothing. */
+                dry_run?: boolean;
+            };
             header?: never;
             path: {
                 /**
@@ -6934,7 +7338,10 @@ export interface operations {
     };
     ship_order: {
         parameters: {
-            query?: never;
+            query?: {
+                /** @description `true`: report the effect, but change nothing. */
+                dry_run?: boolean;
+            };
             header?: never;
             path: {
                 /**
@@ -7254,7 +7661,9 @@ export interface operations {
                 customer?: string;
                 /** @description Only reservations with exactly this reference. */
                 reference?: string;
-                /** @description Only held reservations that are bound to this location. */
+                /** @description The reservation with this number, and those whose customer or reference contains each word of this text. Case and accents are ignored. */
+                q?: string;
+                /** @description Only reservations that are bound to this location; without `status` or `q`, only the held ones. */
                 pickup_location?: string;
                 /** @description Only reservations that have lost units, or only the others. */
                 short?: boolean;
@@ -7574,6 +7983,26 @@ export interface operations {
             };
         };
     };
+    sign_in: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The token with its secret */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["CreatedToken"];
+                };
+            };
+        };
+    };
     patch_item_of_sku: {
         parameters: {
             query?: {
@@ -7782,6 +8211,10 @@ export interface operations {
                 location?: string;
                 /** @description `true`: the expected deliveries, or the open counts. */
                 open?: boolean;
+                /** @description `true`: the goods on order, also the orders that have arrived. An item keeps its last four of those. */
+                orders?: boolean;
+                /** @description Only those whose reference contains this text. Case and accents are ignored. */
+                q?: string;
                 /** @description The maximum number of rows on the page. */
                 limit?: number;
                 /** @description The `next_cursor` of the previous page. */

@@ -175,7 +175,9 @@ mod tests {
     #[test]
     fn replies_for_channels_are_not_cached() {
         let is_confined = |row: &Endpoint| {
-            [Scope::Channel, Scope::Clerk].iter().any(|scope| row.scopes.contains(scope))
+            [Scope::Channel, Scope::Clerk, Scope::Branch]
+                .iter()
+                .any(|scope| row.scopes.contains(scope))
         };
         for row in ENDPOINTS.iter().filter(|row| is_confined(row)) {
             assert!(

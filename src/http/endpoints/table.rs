@@ -62,7 +62,7 @@ table! {
     // The ledger also lists sales, and the lowest price rises with time alone. No change of the
     // item announces either.
     ITEM_LEDGER = "/v1/items/{id}/ledger":
-        read(&[Read], CATALOG, NO, &[]);
+        read(&[Read, Branch], CATALOG, NO, &[]);
     ITEM_PRICES = "/v1/items/{id}/prices":
         read(&[Read, Catalog], CATALOG, NO, &[]);
     ITEM_AVAILABILITY = "/v1/items/{id}/availability":
@@ -85,6 +85,8 @@ table! {
         read(&[Read, Clerk], CATALOG, NO, &[Slow]),
         write("POST", &[Stock, Clerk], All, WithKey, &[Sheet]);
     SAFETY_STOCKS = "/v1/safety-stocks": write("POST", &[Stock], All, WithKey, &[Sheet]);
+    MINIMUMS = "/v1/minimums": write("POST", &[Stock], All, WithKey, &[Sheet]);
+    LOSSES = "/v1/losses": read(&[Read, Branch], CATALOG, NO, &[Slow]);
     LOCATIONS = "/v1/locations": read(&[Read, Catalog], ANY, NO, &[]);
     LOCATION = "/v1/locations/{name}":
         write("PUT", &[Admin], All, WithKey, &[]),
@@ -93,11 +95,13 @@ table! {
         read(&[Read, Catalog], CATALOG, All, &[]);
 
     ORDERS = "/v1/orders":
-        read(&[Read, Channel], ORDER, NO, &[]),
+        read(&[Read, Channel, Branch], ORDER, NO, &[]),
         write("POST", &[Order, Checkout, Channel], Ordered, WithKey, &[]);
     ORDER = "/v1/orders/{id}":
-        read(&[Read, Channel], ORDER, NO, &[]),
+        read(&[Read, Channel, Branch], ORDER, NO, &[]),
         write("PATCH", &[Order, Channel], Ordered, WithKey, &[Versioned]);
+    ORDER_PARCELS = "/v1/orders/{id}/parcels": read(&[Read, Channel, Branch], ORDER, NO, &[]);
+    OPEN_ORDERS = "/v1/open-orders": read(&[Read, Channel, Branch], ORDER, NO, &[]);
     ORDERS_BATCH = "/v1/orders/batch":
         write("POST", &[Order, Channel], Ordered, WithKey, &[]);
     ORDERS_IMPORT = "/v1/orders/import":
@@ -109,9 +113,9 @@ table! {
     ORDER_RETURN = "/v1/orders/{id}/return":
         write("POST", &[Order, Channel], Ordered, WithKey, &[Versioned]);
     ORDER_SHIP = "/v1/orders/{id}/ship":
-        write("POST", &[Order, Channel], Ordered, WithKey, &[Versioned]);
+        write("POST", &[Order, Channel, Branch], Ordered, WithKey, &[Versioned]);
     ORDER_UNSHIP = "/v1/orders/{id}/unship":
-        write("POST", &[Order, Channel], Ordered, WithKey, &[Versioned]);
+        write("POST", &[Order, Channel, Branch], Ordered, WithKey, &[Versioned]);
     ORDER_REFUND = "/v1/orders/{id}/refund":
         write("POST", &[Order, Channel], NO, WithKey, &[Versioned]);
     RETURNS = "/v1/returns": write("POST", &[Order, Channel], Ordered, WithKey, &[]);
@@ -121,7 +125,7 @@ table! {
         write("POST", &[Admin], NO, WithKey, &[Private]);
     JOURNAL = "/v1/journal":
         read(&[Read], ORDER, NO, &[]);
-    SALES = "/v1/sales": read(&[Read], ORDER, NO, &[Slow]);
+    SALES = "/v1/sales": read(&[Read, Branch], ORDER, NO, &[Slow]);
     JOURNAL_DAYS = "/v1/journal/days":
         read(&[Read], ORDER, NO, &[Slow]);
 
@@ -204,11 +208,13 @@ table! {
         write("PUT", &[Admin], NO, WithKey, &[]);
     IDENTITY = "/v1/identity":
         read(
-            &[Read, Catalog, Checkout, Channel, Clerk, Shop, Monitoring, Backup],
+            &[Read, Catalog, Checkout, Channel, Clerk, Shop, Branch, Monitoring, Backup],
             ANY,
             NO,
-            &[Stale, Polled],
+            &[Stale, Polled, ForLinks],
         );
+    // A retry would not find the link any more.
+    SIGN_IN = "/v1/sign-in": write("POST", &[Admin], NO, Never, &[ForLinks]);
     TOKENS = "/v1/tokens":
         read(&[Admin], ANY, NO, &[]),
         write("POST", &[Admin], NO, WithKey, &[]);

@@ -14,17 +14,19 @@ use pygmy_http::{
 use pygmy_raft::{node::Freshness, proposal::Reply};
 use pygmy_storage::{
     model::{
-        ChangeOrder, Command, FullOrder, OrderChange, OrderId, Outcome, RefundAmounts, Rejection,
-        WrongState,
+        ChangeOrder, Command, FullOrder, OrderChange, OrderId, Outcome, Proposal, RefundAmounts,
+        Rejection, WrongState,
     },
     query::View,
 };
 
-use super::orders::{check_customer_and_reference, find};
+use super::orders::{check_customer_and_reference, find, no_such_order};
 use crate::{
+    blocking::read_blocking,
     charges::check_amount,
     errors::{self, not_applied},
     extract::{Id, Json, MergePatch, OptionalJson, Params, parse_write},
+    facts::confine,
     line_names,
     node_api::{Api, remaining},
     openapi,
@@ -96,7 +98,12 @@ pub(super) async fn patch(
     summary = "Ships units of an order: they leave the shelf",
     description = "Units that wait for stock need `already_shipped`. The body is optional. The \
         last of `shipments` is this one.",
-    params(("id" = u64, Path, description = "The order number"), openapi::IfMatch, openapi::Write),
+    params(
+        ("id" = u64, Path, description = "The order number"),
+        openapi::IfMatch,
+        openapi::DryRun,
+        openapi::Write,
+    ),
     request_body = Option<api::ShipOrder>,
     responses(
         (status = 200, description = "The order after the shipment", body = api::OrderDetails,
@@ -112,9 +119,10 @@ pub(crate) async fn ship(
     State(api): State<Api>,
     Id(id): Id,
     headers: HeaderMap,
-    params: Params,
+    mut params: Params,
     body: Result<OptionalJson<api::ShipOrder>, ApiError>,
 ) -> Result<Response, ApiError> {
+    let is_preview = is_dry_run(&mut params);
     let request = parse_write(|| {
         params.finish()?;
         let OptionalJson(body) = body?;
@@ -134,7 +142,7 @@ pub(crate) async fn ship(
         };
         Ok(fact.about(id, change, None))
     })?;
-    write(&api, &headers, request).await
+    preview_or_write(&api, &headers, request, is_preview).await
 }
 
 /// `POST /v1/orders/{id}/unship`
@@ -182,7 +190,12 @@ pub(super) async fn unship(
     description = "An order without `commit_until_shipped` gives back all units that were not \
         returned before. Those of an item that has been deleted are not restocked. The body is \
         optional. With `lines`, their refund is the last of `returns`.",
-    params(("id" = u64, Path, description = "The order number"), openapi::IfMatch, openapi::Write),
+    params(
+        ("id" = u64, Path, description = "The order number"),
+        openapi::IfMatch,
+        openapi::DryRun,
+        openapi::Write,
+    ),
     request_body = Option<api::CancelBody>,
     responses(
         (status = 200, description = "The order after the change", body = api::OrderDetails,
@@ -198,9 +211,10 @@ pub(super) async fn cancel(
     State(api): State<Api>,
     Id(id): Id,
     headers: HeaderMap,
-    params: Params,
+    mut params: Params,
     body: Result<OptionalJson<api::CancelBody>, ApiError>,
 ) -> Result<Response, ApiError> {
+    let is_preview = is_dry_run(&mut params);
     let request = parse_write(|| {
         params.finish()?;
         let OptionalJson(body) = body?;
@@ -223,7 +237,7 @@ pub(super) async fn cancel(
         };
         Ok(fact.about(id, change, body.reference))
     })?;
-    write(&api, &headers, request).await
+    preview_or_write(&api, &headers, request, is_preview).await
 }
 
 /// `POST /v1/orders/{id}/return`
@@ -239,7 +253,12 @@ pub(super) async fn cancel(
         for each line its total × returned units / sold units, with the same share of the order's \
         discount and of the tax. Shipping is not refunded. All refunds together cannot exceed the \
         total. The last of `returns` is this one.",
-    params(("id" = u64, Path, description = "The order number"), openapi::IfMatch, openapi::Write),
+    params(
+        ("id" = u64, Path, description = "The order number"),
+        openapi::IfMatch,
+        openapi::DryRun,
+        openapi::Write,
+    ),
     request_body = api::ReturnBody,
     responses(
         (status = 200, description = "The order after the return", body = api::OrderDetails,
@@ -255,9 +274,10 @@ pub(super) async fn return_units(
     State(api): State<Api>,
     Id(id): Id,
     headers: HeaderMap,
-    params: Params,
+    mut params: Params,
     body: Result<Json<api::ReturnBody>, ApiError>,
 ) -> Result<Response, ApiError> {
+    let is_preview = is_dry_run(&mut params);
     let request = parse_write(|| {
         params.finish()?;
         let Json(body) = body?;
@@ -286,7 +306,7 @@ pub(super) async fn return_units(
             body.reference,
         ))
     })?;
-    write(&api, &headers, request).await
+    preview_or_write(&api, &headers, request, is_preview).await
 }
 
 /// `POST /v1/orders/{id}/refund`
@@ -297,7 +317,12 @@ pub(super) async fn return_units(
     tag = "orders",
     summary = "Pays back units or the shipping with their tax, and moves no goods",
     description = "A later return or cancellation of these units does not refund them again.",
-    params(("id" = u64, Path, description = "The order number"), openapi::IfMatch, openapi::Write),
+    params(
+        ("id" = u64, Path, description = "The order number"),
+        openapi::IfMatch,
+        openapi::DryRun,
+        openapi::Write,
+    ),
     request_body = api::RefundOrder,
     responses(
         (status = 200, description = "The order after the refund", body = api::OrderDetails,
@@ -313,9 +338,10 @@ pub(super) async fn refund(
     State(api): State<Api>,
     Id(id): Id,
     headers: HeaderMap,
-    params: Params,
+    mut params: Params,
     body: Result<Json<api::RefundOrder>, ApiError>,
 ) -> Result<Response, ApiError> {
+    let is_preview = is_dry_run(&mut params);
     let request = parse_write(|| {
         params.finish()?;
         let Json(body) = body?;
@@ -342,7 +368,7 @@ pub(super) async fn refund(
             None,
         ))
     })?;
-    write(&api, &headers, request).await
+    preview_or_write(&api, &headers, request, is_preview).await
 }
 
 /// A change of an order, and the `unique_reference` of its request.
@@ -393,6 +419,44 @@ pub(super) fn check_refund(refund: RefundAmounts, reason: Option<&str>, validato
     }
 }
 
+pub(super) fn is_dry_run(params: &mut Params) -> bool {
+    params.get(&openapi::DryRun::DRY_RUN) == Some(true)
+}
+
+pub(super) async fn preview_or_write(
+    api: &Api,
+    headers: &HeaderMap,
+    request: ChangeRequest,
+    is_preview: bool,
+) -> Result<Response, ApiError> {
+    match is_preview {
+        // Boxed, so that it does not enlarge the future of each shipment.
+        true => Box::pin(preview(api, headers, request)).await.map_err(not_applied),
+        false => write(api, headers, request).await,
+    }
+}
+
+/// Replies with the order as a change would leave it.
+async fn preview(
+    api: &Api,
+    headers: &HeaderMap,
+    ChangeRequest { mut change, unique_reference }: ChangeRequest,
+) -> Result<Response, ApiError> {
+    let id = change.order;
+    let current = |view: &View| Some(view.full_order(id).ok()??.version());
+    change.version = api.required_version(headers, current).await?;
+    let (author, mut command) = (api.author(headers)?, Command::ChangeOrder(change));
+    api.apply_unique_default(&mut command, unique_reference);
+    confine(&author, &mut None, &mut command)?;
+    let reply = api.read(Freshness::Linearizable).await?;
+    let (view, stamp_ms) = (reply.view.clone(), render::wall_clock_ms());
+    let proposal = Proposal { stamp_ms, key: None, command, author };
+    match read_blocking(move || view.preview_change(id, &proposal)).await? {
+        (Outcome::Rejected(why), _) => Err(api.explained(&why, None).recorded(false)),
+        (_, after) => Ok(reply.json(&render::order(&after.ok_or_else(|| no_such_order(id))?))),
+    }
+}
+
 /// Writes a change of an order, and replies with the order after it.
 pub(super) async fn write(
     api: &Api,
@@ -434,7 +498,9 @@ pub(super) async fn write(
             return Ok(errors::refused_with(&reply, why, advice));
         }
         Outcome::Rejected(why @ Rejection::UnknownOrder { .. })
-            if api.author(headers).is_ok_and(|it| it.is_confined && it.location.is_some()) =>
+            if api
+                .author(headers)
+                .is_ok_and(|it| it.is_confined && !it.is_branch && it.location.is_some()) =>
         {
             let advice = "Of other channels, this token can only ship the orders that wait at its \
                           location.";

@@ -7,7 +7,7 @@ use pygmy_http::{endpoints::paths, problem::ApiError};
 use pygmy_storage::model::{ChangeOrder, EditOrder, OrderChange, OrderId, RefundAmounts};
 
 use super::{
-    amendments::{ChangeRequest, check_refund, write},
+    amendments::{ChangeRequest, check_refund, is_dry_run, preview_or_write},
     orders::{check_lines, to_command_lines},
 };
 use crate::{
@@ -28,7 +28,12 @@ use crate::{
     summary = "Adds units to an order and removes unshipped ones: all, or nothing",
     description = "Added units become further lines, and raise the total. Removed ones are \
         cancelled and refunded. The journal gets a `sale` and a `refund` for them.",
-    params(("id" = u64, Path, description = "The order number"), openapi::IfMatch, openapi::Write),
+    params(
+        ("id" = u64, Path, description = "The order number"),
+        openapi::IfMatch,
+        openapi::DryRun,
+        openapi::Write,
+    ),
     request_body = api::EditOrder,
     responses(
         (status = 200, description = "The order after the edit", body = api::OrderDetails,
@@ -44,11 +49,12 @@ pub(super) async fn edit(
     State(api): State<Api>,
     Id(id): Id,
     headers: HeaderMap,
-    params: Params,
+    mut params: Params,
     body: Result<Json<api::EditOrder>, ApiError>,
 ) -> Result<Response, ApiError> {
+    let is_preview = is_dry_run(&mut params);
     let request = parse_write(|| params.finish().and_then(|()| to_command(id, body?.0)))?;
-    write(&api, &headers, request).await
+    preview_or_write(&api, &headers, request, is_preview).await
 }
 
 fn to_command(id: OrderId, body: api::EditOrder) -> Result<ChangeRequest, ApiError> {

@@ -16,7 +16,10 @@ use pygmy_http::{
 use pygmy_raft::{node::Freshness, proposal::Reply};
 use pygmy_storage::{
     model::{Command, DeleteItem, Item, Outcome},
-    query::View,
+    query::{
+        View,
+        search::{Listing, Sort, SortBy},
+    },
     state::Watch,
 };
 
@@ -58,7 +61,7 @@ pub(crate) async fn list(
         params.finish()?;
         return cart_reply(&api, freshness, &cart).await;
     }
-    let shelf = ShelfFilter::take(&mut params);
+    let mut shelf = ShelfFilter::take(&mut params);
     let (limit, (mut listing, query, after)) = (params.limit(), listing::from_params(&mut params));
     let is_active = params.get(&ItemQuery::ACTIVE);
     let is_low = params.get(&ItemQuery::REORDER);
@@ -67,7 +70,7 @@ pub(crate) async fn list(
     listing.watch = match (is_low, is_below_zero) {
         (_, Some(true)) => Some(Watch::Doubt),
         (Some(true), _) => Some(Watch::Reorder),
-        _ => None,
+        _ => shelf.as_ref().and_then(ShelfFilter::watch),
     };
     let is_narrowed =
         is_active.or(is_low).or(is_below_zero).or(shares).is_some() || shelf.is_some();
@@ -75,6 +78,9 @@ pub(crate) async fn list(
     // The search index must not be newer than the view, so it is taken first.
     let index = api.node.read_views().search_index();
     let reply = api.read(freshness).await?;
+    if let Some(shelf) = &mut shelf {
+        shelf.is_only_location = !reply.view.state.locations().are_several();
+    }
     let read = {
         let (view, listing, shelf) = (reply.view.clone(), listing.clone(), shelf.clone());
         move || {
@@ -88,8 +94,17 @@ pub(crate) async fn list(
                     && shelf.as_ref().is_none_or(|filter| filter.matches(item))
             };
             let condition = is_narrowed.then_some(&holds as _);
-            let read = |limit| {
-                view.listing_where(index.as_deref(), wanted, condition, after.as_ref(), limit)
+            let read = |limit| match shelf.as_ref().filter(|_| listing.sort.by == SortBy::Available)
+            {
+                Some(shelf) => {
+                    let unsorted = Listing { sort: Sort::default(), ..listing.clone() };
+                    let (wanted, most) = ((&unsorted, wanted.1), view.state.item_count().max(1));
+                    let all = view.listing_where(index.as_deref(), wanted, condition, None, most);
+                    shelf.by_available(all.rows, (listing.sort, after.as_ref()), limit)
+                }
+                None => {
+                    view.listing_where(index.as_deref(), wanted, condition, after.as_ref(), limit)
+                }
             };
             let page = read(limit);
             match render::items_of_page(&page.rows) {

@@ -17,7 +17,7 @@ use pygmy_storage::{
         Author, Command, Fulfillment, FullOrder, Order, OrderId, OrderStatus, Outcome, PlaceOrder,
         PlaceOrderLine, RecordedSale,
     },
-    query::{OrderFilter, OrderListing, search::fold},
+    query::{OrderFilter, OrderListing, Work, search::fold},
 };
 
 use crate::{
@@ -26,11 +26,14 @@ use crate::{
     checkout::{self, Customer},
     errors,
     extract::{self, Id, Json, Params, parse_write},
-    facts::confine_filter,
+    facts::{check_place, confine_filter, confine_location},
     handlers::locations::Located,
     node_api::{Api, ReadReply},
     openapi,
-    query::{Choice, Custom, Number, Text, choice, custom, number, query_parameters, schema, text},
+    query::{
+        Choice, Custom, Flag, Number, Text, choice, custom, flag, number, query_parameters, schema,
+        text, time,
+    },
     render::{self, versioned_reply, with_location},
     validation::{Validator, drop_final_key},
 };
@@ -292,6 +295,9 @@ pub(super) async fn get(
 }
 
 pub(super) fn is_seen(author: &Author, row: &FullOrder) -> bool {
+    if let Some(branch) = author.branch() {
+        return row.order.fulfillment_location(row.amendment.as_deref()) == branch;
+    }
     author.has_order(&row.order.source, row.reference())
         || author.serves(row.amendment.as_ref().and_then(|amendment| amendment.open_at()))
 }
@@ -309,16 +315,30 @@ pub(super) fn no_such_order(id: OrderId) -> ApiError {
     ApiError::new(Code::NotFound, format!("There is no order {id}."))
 }
 
+const FULFILLMENTS: [&str; 5] = ["ready", "waiting", "to_ship", "to_collect", "open"];
+
 query_parameters! {
     /// The filters and the order of a list of orders.
     OrderQuery {
+        /// Only the order with this number, if it matches the other filters.
+        ID: Number = number("id", 0..=u64::MAX);
         /// Only orders with a line of this item.
         ITEM: Number = number("item", 0..=u64::MAX);
         /// In place of `item`: the item that has this SKU now.
         SKU: Text = text("sku");
-        /// Only orders that are ready, or only those that wait for stock. Without
-        /// `pickup_location`, the ready ones are those that are to be packed.
-        FULFILLMENT: Choice = choice("fulfillment", &["ready", "waiting"]).form_field();
+        /// Only orders with unshipped units: all (`open`), those that are ready for a parcel
+        /// (`to_ship`) or for their customer (`to_collect`), or those that wait for stock. `ready`
+        /// has those that Pygmy keeps and that are to be packed, or with `pickup_location` all
+        /// that are ready there.
+        FULFILLMENT: Choice = choice("fulfillment", &FULFILLMENTS).form_field();
+        /// Only orders of this location: those that are collected there, and the others if their
+        /// sale names it. An order without any location belongs to `main`.
+        FULFILLMENT_LOCATION: Text = text("fulfillment_location");
+        /// Only orders whose reference ends with a colon and this text: `1050` finds `web:1050`.
+        SHOP_NUMBER: Text = text("shop_number");
+        /// Only orders that are cancelled as a whole or in all of their units, as by their shop, or
+        /// only the others.
+        CANCELLED: Flag = flag("cancelled");
         /// Only open orders that are bound to this location.
         PICKUP_LOCATION: Text = openapi::PICKUP_LOCATION;
         /// Only channel orders whose sales wait for an item with this SKU; `*` for any.
@@ -340,6 +360,10 @@ query_parameters! {
         FROM: Text = openapi::Period::FROM;
         /// Only orders placed before this time. A date means its first moment.
         TO: Text = openapi::Period::TO;
+        /// In place of `from`: by the time of the sale, which is `happened_at` if there is one.
+        SOLD_FROM: Text = time("sold_from");
+        /// In place of `to`, in the same way.
+        SOLD_TO: Text = time("sold_to");
         /// The time zone of dates, such as `Europe/Berlin`. Default: that of the store.
         TIME_ZONE: Text = openapi::Period::TIME_ZONE;
         /// `id`: the oldest orders first; `-id`: the newest first.
@@ -369,23 +393,32 @@ pub(super) async fn list(
     let newest_first = params.get(&OrderQuery::SORT) == Some("-id");
     let kind = if newest_first { 'n' } else { 'o' };
     let (limit, after) = (params.limit(), params.cursor(kind));
-    let mut listing = OrderListing::from(order_filter(&mut params));
+    let mut listing = filtered(&mut params);
     (listing.newest_first, listing.source) = (newest_first, params.located_source());
-    listing.fulfillment = fulfillment(&mut params);
+    (listing.fulfillment, listing.work) = fulfillment(&mut params);
+    listing.fulfillment_location = params.get(&OrderQuery::FULFILLMENT_LOCATION).map(Into::into);
+    listing.shop_number = params.get(&OrderQuery::SHOP_NUMBER);
+    listing.id = params.get(&OrderQuery::ID);
+    listing.is_void = params.get(&OrderQuery::CANCELLED);
     listing.pickup_location = params.get(&OrderQuery::PICKUP_LOCATION).map(Into::into);
     listing.unknown_sku =
         params.get(&OrderQuery::UNKNOWN_SKU).map(|sku| (sku != "*").then_some(sku));
     listing.customer_contains = params.get(&OrderQuery::CUSTOMER_CONTAINS);
-    let is_scan = listing.customer_contains.is_some();
     let sku = params.get(&OrderQuery::SKU);
     if sku.is_some() && listing.filter.item.is_some() {
         params.refuse(&OrderQuery::SKU, "cannot be combined with item");
     }
     params.finish()?;
     let reply = api.read(freshness).await?;
-    let wanted = (listing.pickup_location.as_ref(), listing.filter.reference.as_deref());
     let author = api.author(&headers)?;
-    confine_filter(&author, &mut listing.source, wanted)?;
+    if author.is_branch {
+        check_place(&author, listing.pickup_location.as_deref())?;
+        confine_location(&author, &mut listing.fulfillment_location)?;
+    } else {
+        let wanted = (listing.pickup_location.as_ref(), listing.filter.reference.as_deref());
+        confine_filter(&author, &mut listing.source, wanted)?;
+    }
+    let is_scan = listing.is_scan();
     let view = reply.view.clone();
     if let Some(sku) = sku {
         let Some(item) = view.item_with_sku(&sku) else {
@@ -415,28 +448,42 @@ pub(super) async fn list(
 }
 
 /// A blank text is refused, because it would find the orders of all customers.
-fn parse_name_part(text: &str) -> Result<String, String> {
+pub(super) fn parse_name_part(text: &str) -> Result<String, String> {
     if text.len() > REFERENCE_BYTES_MAX || fold(text).trim().is_empty() {
         return Err(format!("must be a part of a name, of 1 to {REFERENCE_BYTES_MAX} bytes"));
     }
     Ok(text.to_owned())
 }
 
-fn fulfillment(params: &mut Params) -> Option<Fulfillment> {
-    let name = params.get(&OrderQuery::FULFILLMENT)?;
-    [Fulfillment::Ready, Fulfillment::Waiting].into_iter().find(|f| f.as_str() == name)
+fn fulfillment(params: &mut Params) -> (Option<Fulfillment>, Option<Work>) {
+    let name = params.get(&OrderQuery::FULFILLMENT);
+    let state = [Fulfillment::Ready, Fulfillment::Waiting];
+    let work = [Work::ToShip, Work::ToCollect, Work::Any];
+    (
+        state.into_iter().find(|state| Some(state.as_str()) == name),
+        work.into_iter().find(|work| Some(work.as_str()) == name),
+    )
 }
 
-fn order_filter(params: &mut Params) -> OrderFilter {
+/// A listing with the texts and the period of a request.
+fn filtered(params: &mut Params) -> OrderListing {
     let status = params.get(&OrderQuery::STATUS).and_then(OrderStatus::parse);
     let zone = params.time_zone();
-    OrderFilter {
+    let placed = [&OrderQuery::FROM, &OrderQuery::TO].map(|end| params.time_in(end, &zone));
+    let sold = [&OrderQuery::SOLD_FROM, &OrderQuery::SOLD_TO].map(|end| params.time_in(end, &zone));
+    let is_by_sale = sold != [None; 2];
+    if is_by_sale && placed != [None; 2] {
+        params.refuse(&OrderQuery::SOLD_FROM, "and sold_to cannot be combined with from or to");
+    }
+    let [from_ms, to_ms] = if is_by_sale { sold } else { placed };
+    let filter = OrderFilter {
         item: params.get(&OrderQuery::ITEM),
         customer: params.get(&OrderQuery::CUSTOMER),
         reference: params.get(&OrderQuery::REFERENCE),
         status,
         label: params.get(&OrderQuery::LABEL),
-        from_ms: params.time_in(&OrderQuery::FROM, &zone),
-        to_ms: params.time_in(&OrderQuery::TO, &zone),
-    }
+        from_ms,
+        to_ms,
+    };
+    OrderListing { is_by_sale, ..filter.into() }
 }

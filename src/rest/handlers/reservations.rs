@@ -26,10 +26,10 @@ use crate::{
     checkout::{self, Customer},
     errors::not_applied,
     extract::{self, Id, Json, OptionalJson, Params, parse_write},
-    facts::confine_filter,
+    facts::{confine_filter, confine_location},
     node_api::Api,
     openapi,
-    query::{Choice, Flag, Text, choice, flag, query_parameters, text},
+    query::{Choice, Custom, Flag, Text, choice, custom, flag, query_parameters, schema, text},
     render::{self, json_reply, versioned_reply, with_location},
     validation::Validator,
 };
@@ -398,7 +398,7 @@ pub(super) async fn get(
     let author = api.author(&headers)?;
     let found = reply.view.reservation(id).filter(|row| {
         author.has(&row.source, row.reference.as_deref())
-            || row.ended.is_none() && author.serves(row.pickup_location())
+            || (row.ended.is_none() || author.is_branch) && author.serves(row.pickup_location())
     });
     Ok(match found {
         Some(row) => reply.versioned(&headers, row.version(), || render::reservation(row)),
@@ -416,7 +416,12 @@ query_parameters! {
         CUSTOMER: Text = text("customer");
         /// Only reservations with exactly this reference.
         REFERENCE: Text = text("reference");
-        /// Only held reservations that are bound to this location.
+        /// The reservation with this number, and those whose customer or reference contains each
+        /// word of this text. Case and accents are ignored.
+        SEARCH: Custom<String> =
+            custom("q", super::orders::parse_name_part, || schema::text().min_length(Some(1)));
+        /// Only reservations that are bound to this location; without `status` or `q`, only the
+        /// held ones.
         PICKUP_LOCATION: Text = openapi::PICKUP_LOCATION;
         /// Only reservations that have lost units, or only the others.
         SHORT: Flag = flag("short");
@@ -452,11 +457,22 @@ pub(super) async fn list(
         reference: params.get(&ReservationQuery::REFERENCE),
         is_short: params.get(&ReservationQuery::SHORT),
         status: params.get(&ReservationQuery::STATUS).map(str::to_owned),
+        text: params.get(&ReservationQuery::SEARCH),
     };
     params.finish()?;
-    let reply = api.read(freshness).await?;
-    let wanted = (filter.pickup_location.as_ref(), filter.reference.as_deref());
-    confine_filter(&api.author(&headers)?, &mut filter.source, wanted)?;
+    let (reply, author) = (api.read(freshness).await?, api.author(&headers)?);
+    let held = ReservationStatus::Held.as_str();
+    if filter.pickup_location.is_some() && filter.text.is_none() {
+        filter.status.get_or_insert_with(|| held.to_owned());
+    }
+    if author.is_branch {
+        confine_location(&author, &mut filter.pickup_location)?;
+    } else {
+        // A till sees the customers of other channels only while they wait at its location.
+        let waiting_at = filter.pickup_location.as_ref();
+        let waiting_at = waiting_at.filter(|_| filter.status.as_deref() == Some(held));
+        confine_filter(&author, &mut filter.source, (waiting_at, filter.reference.as_deref()))?;
+    }
     let view = reply.view.clone();
     let read = move || {
         let mut page = view.list_reservations(&filter, after, limit);

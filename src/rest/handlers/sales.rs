@@ -18,6 +18,7 @@ use super::journal::date;
 use crate::{
     blocking::{read_blocking, sum_sales},
     extract::Params,
+    facts::confine_location,
     handlers::locations::Located,
     node_api::Api,
     openapi,
@@ -90,6 +91,7 @@ pub(super) async fn get(
     let (mut query, limit) = (query_of(&mut params), params.limit());
     let cursor = params.cursor_with(Cursor::parse);
     params.finish()?;
+    confine_location(&api.author(&headers)?, &mut query.source.location)?;
     let reply = api.read(freshness).await?;
     let newest = reply.view.state.next_order_number() - 1;
     let Cursor { first, last_order } = cursor.unwrap_or(Cursor { first: 0, last_order: newest });

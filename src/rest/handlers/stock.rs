@@ -9,6 +9,7 @@ use pygmy_client::api::{self, AMOUNT_MAX, Consistency, policy_range};
 use pygmy_http::{endpoints::paths, prefer, problem::ApiError};
 use pygmy_raft::node::Freshness;
 use pygmy_storage::{
+    disk::level::LOSS_REASONS,
     model::{
         ChangeStock, Command, Dismissal, Outcome, Precondition, StockChange, StockFact,
         StockPolicy, StockReason,
@@ -24,7 +25,7 @@ use crate::{
     blocking::read_blocking,
     errors,
     extract::{self, Id, Json, Params, PathText, parse_write},
-    facts::is_name,
+    facts::{confine_location, is_name},
     handlers::locations::Located,
     item_fields,
     node_api::Api,
@@ -42,7 +43,7 @@ use crate::{
     tag = "items",
     summary = "Changes the stock of an item",
     description = "Send either `delta`, the units to add or remove, or `set`, the units on hand \
-        after a count. `received` and `returned` need a positive delta, `damaged` a negative one; \
+        after a count. `received` and `returned` need a positive delta, a loss a negative one; \
         `set` needs `count` or `correction`. A delta cannot remove reserved or committed units. A \
         count can be lower: then the missing units are `backordered`. Arriving units serve the \
         oldest orders that wait for them.",
@@ -120,6 +121,11 @@ async fn book(
     change: ChangeStock,
     unique_reference: Option<bool>,
 ) -> Result<Response, ApiError> {
+    // The log of an earlier level has no other loss.
+    if change.reason.is_loss() && change.reason != StockReason::Damaged {
+        let view = api.read(Freshness::Linearizable).await.map_err(errors::not_applied)?.view;
+        api.require_level(LOSS_REASONS, &view).map_err(errors::not_applied)?;
+    }
     let is_unique = unique_reference.unwrap_or(change.reference.is_some());
     let before = api.node.peek(|state| {
         let item =
@@ -182,11 +188,8 @@ fn check_change(
 ) -> Result<(StockChange, StockReason, StockFact), ApiError> {
     let mut validator = Validator::default();
     let reason = StockReason::parse(&change.reason);
-    validator.check(
-        reason.is_some(),
-        "/reason",
-        "must be one of received, count, damaged, returned, correction",
-    );
+    let names = StockReason::OF_CLIENTS.map(StockReason::as_str).join(", ");
+    validator.check(reason.is_some(), "/reason", format_args!("must be one of {names}"));
     let is_unique = change.unique_reference == Some(true);
     validator.check_reference(change.reference.as_deref(), is_unique, "");
     validator.check_location(change.location.as_deref(), "");
@@ -202,12 +205,12 @@ fn check_change(
             validator.check(delta != 0, "/delta", "must not be 0");
             let detail = format_args!("must be from -{AMOUNT_MAX} to {AMOUNT_MAX}");
             validator.check(delta.unsigned_abs() <= AMOUNT_MAX, "/delta", detail);
-            let sign_fits = match reason {
-                Some(StockReason::Received | StockReason::Returned) => delta > 0,
-                Some(StockReason::Damaged) => delta < 0,
-                Some(_) | None => true,
-            };
-            validator.check(sign_fits, "/delta", "has the wrong sign for this reason");
+            let arrives = matches!(reason, Some(StockReason::Received | StockReason::Returned));
+            let detail = "must be positive for this reason; units that leave are damaged, stolen, \
+                          sent_back (to the supplier) or given_away";
+            validator.check(!arrives || delta > 0, "/delta", detail);
+            let is_loss = reason.is_some_and(StockReason::is_loss);
+            validator.check(!is_loss || delta < 0, "/delta", "must be negative for a loss");
             StockChange::Delta(delta)
         }
         (None, Some(set)) => {
@@ -317,9 +320,11 @@ pub(super) async fn ledger(
     Located(mut params): Located,
 ) -> Result<Response, ApiError> {
     let freshness = params.freshness(&headers, Consistency::Linearizable);
-    let (limit, before, source) = (params.limit(), params.ledger_cursor(), params.located_source());
+    let (limit, before) = (params.limit(), params.ledger_cursor());
+    let mut source = params.located_source();
     let has_sales = params.get(&LedgerQuery::SALES) == Some(true);
     params.finish()?;
+    confine_location(&api.author(&headers)?, &mut source.location)?;
     let read = if has_sales { View::ledger } else { View::ledger_without_sales };
     let reply = api.read(freshness).await?;
     let view = reply.view.clone();

@@ -4,17 +4,21 @@ use axum::{
     extract::State,
     response::{IntoResponse, Response},
 };
-use http::{HeaderMap, HeaderValue, StatusCode, header::CACHE_CONTROL};
+use http::{HeaderMap, StatusCode};
 use pygmy_client::api::{self, Consistency, CreateToken, Scope, WriteOutcome};
 use pygmy_http::{
     endpoints::paths,
     problem::{ApiError, Code},
 };
 use pygmy_raft::node::Freshness;
-use pygmy_storage::model::{Command, Outcome, TokenChange, TokenHash};
+use pygmy_storage::{
+    disk::level::BRANCHES,
+    model::{Command, Outcome, TokenChange, TokenHash},
+};
 
+use super::sign_in;
 use crate::{
-    authentication::{TOKEN_PREFIX, authenticate},
+    authentication::{authenticate, new_secret},
     errors::{self, not_applied},
     extract::{Json, Params, PathText, parse_write},
     facts::is_name,
@@ -69,6 +73,7 @@ pub(super) async fn list(
         shown.channel.clone_from(&token.channel);
         shown.location.clone_from(&token.location);
         shown.expires_at = token.expires_ms.map(time);
+        shown.link_expires_at = token.link_until_ms.map(time);
         shown
     });
     Ok(reply.json(&api::Tokens::new(tokens.collect())))
@@ -98,7 +103,7 @@ pub(super) async fn create(
     params: Params,
     body: Result<Json<CreateToken>, ApiError>,
 ) -> Result<Response, ApiError> {
-    let (CreateToken { name, scopes, ttl_seconds, channel, location, .. }, timeout) =
+    let (CreateToken { name, scopes, ttl_seconds, channel, location, sign_in_url, .. }, timeout) =
         parse_write(|| {
             params.finish()?;
             let Json(mut new) = body?;
@@ -110,13 +115,15 @@ pub(super) async fn create(
             }
             let mut validator = Validator::default();
             new.scopes.extend(new.clerk.then_some(Scope::Clerk));
-            if new.scopes.contains(&Scope::Clerk) {
+            new.scopes.extend(new.branch.then_some(Scope::Branch));
+            if new.scopes.iter().any(|scope| scope.includes(Scope::Clerk) && scope.is_narrow()) {
                 check_clerk(&mut new, &mut validator);
             }
             new.scopes.extend(new.shop.then_some(Scope::Shop));
             if new.scopes.contains(&Scope::Shop) {
                 check_shop(&mut new, &mut validator);
             }
+            sign_in::check_url(new.sign_in_url.as_deref(), &mut validator);
             validator.check_channel(new.channel.as_deref(), "");
             validator.check_location(new.location.as_deref(), "");
             if new.scopes.contains(&Scope::Channel) {
@@ -140,9 +147,11 @@ pub(super) async fn create(
             Ok((new, api.timeout(&headers)?))
         })?;
     let location = decide_location(&api, &scopes, location).await.map_err(not_applied)?;
-    // The default generator is cryptographically secure, and seeded by the operating system.
-    let [high, low]: [u128; 2] = rand::random();
-    let secret = format!("{TOKEN_PREFIX}{high:032x}{low:032x}");
+    if scopes.contains(&Scope::Branch) {
+        let view = api.read(Freshness::Linearizable).await.map_err(not_applied)?.view;
+        api.require_level(BRANCHES, &view).map_err(not_applied)?;
+    }
+    let secret = new_secret();
     let scopes = Scope::ALL.iter().filter(|scope| scopes.contains(scope));
     let scopes: Vec<_> = scopes.map(|scope| scope.as_str().to_owned()).collect();
     let with_secret = |secret: &str| {
@@ -155,6 +164,7 @@ pub(super) async fn create(
             ttl_ms,
             channel: channel.clone(),
             location: location.clone(),
+            link_ttl_ms: sign_in_url.as_ref().map(|_| CreateToken::LINK_TTL_SECONDS * 1000),
         })
     };
     // Each attempt has another secret.
@@ -171,9 +181,11 @@ pub(super) async fn create(
         let error = ApiError::new(Code::WrongState, detail).outcome(WriteOutcome::Applied);
         return Ok(with_write_headers(&reply, error.recorded(true).into_response()));
     }
-    let mut response = json_reply(StatusCode::CREATED, &api::CreatedToken::new(name, secret));
-    response.headers_mut().insert(CACHE_CONTROL, HeaderValue::from_static("no-store"));
-    Ok(with_write_headers(&reply, response))
+    let mut created = api::CreatedToken::new(name, secret);
+    if let Some(url) = sign_in_url {
+        sign_in::add_link(&mut created, &url);
+    }
+    Ok(sign_in::secret_reply(&reply, StatusCode::CREATED, &created))
 }
 
 /// The location to store with a new token. The sales of a till without one would leave `main`,
@@ -187,7 +199,9 @@ async fn decide_location(
     let hands_over = |scope: &Scope| matches!(scope, Scope::Order | Scope::Channel | Scope::Shop);
     let sells = scopes.iter().any(hands_over) && !scopes.contains(&Scope::Admin);
     let is_undecided = sells && named.is_none();
-    if !(is_any || is_undecided) || scopes.contains(&Scope::Clerk) {
+    if !(is_any || is_undecided)
+        || scopes.iter().any(|it| Scope::Branch == *it || Scope::Clerk == *it)
+    {
         return Ok(named);
     }
     let view = api.read(Freshness::Linearizable).await?.view;
@@ -206,11 +220,14 @@ async fn decide_location(
 
 /// The clerks of a location share a channel, so that each sees what the others have put aside.
 fn check_clerk(new: &mut CreateToken, validator: &mut Validator) {
-    validator.check(new.location.is_some(), "/location", "is needed with the scope clerk");
+    let widest = if new.scopes.contains(&Scope::Branch) { Scope::Branch } else { Scope::Clerk };
+    let name = widest.as_str();
+    let detail = format_args!("is needed with the scope {name}");
+    validator.check(new.location.is_some(), "/location", detail);
     validator.check(
-        new.scopes.iter().all(|scope| Scope::Clerk.includes(*scope)),
+        new.scopes.iter().all(|scope| widest.includes(*scope)),
         "/scopes",
-        "cannot have others beside clerk, which they would widen",
+        format_args!("cannot have others beside {name}, which they would widen"),
     );
     let channel = format!("clerks-{}", new.location.as_deref().unwrap_or_default());
     new.channel.get_or_insert(channel.chars().take(CreateToken::NAME_BYTES_MAX).collect());

@@ -12,7 +12,10 @@ use pygmy_raft::credentials::SecretProof;
 use pygmy_storage::model::{Author, Token, TokenHash};
 
 use super::Api;
-use crate::{render::time, token_expiry::has_expired};
+use crate::{
+    render::time,
+    token_expiry::{end_ms, has_expired},
+};
 
 /// A client, and the hash of its token.
 pub(crate) type Client = (Arc<Identity>, Option<TokenHash>);
@@ -55,10 +58,12 @@ fn identity(api: &Api, hash: TokenHash, token: Arc<Token>) -> Arc<Identity> {
     {
         return client;
     }
-    let mut client = Identity::new(Some(token.name.clone()), &scopes(&token));
+    let granted = if token.link_until_ms.is_some() { Vec::new() } else { scopes(&token) };
+    let mut client = Identity::new(Some(token.name.clone()), &granted);
+    client.sign_in = token.link_until_ms.is_some();
     client.channel.clone_from(&token.channel);
     client.location.clone_from(&token.location);
-    client.expires_at = token.expires_ms.map(time);
+    client.expires_at = end_ms(&token).map(time);
     let client = Arc::new(client);
     api.identities.insert(hash, (token, Arc::clone(&client)));
     client
@@ -95,6 +100,7 @@ impl Api {
                 author.location = client.location.as_deref().map(Arc::from);
                 author.is_confined = client.channel_only || client.clerk;
                 (author.is_clerk, author.is_shop) = (client.clerk, client.shop);
+                author.is_branch = client.branch;
             }
             None => {}
         }

@@ -35,7 +35,7 @@ pub(crate) fn order_bytes(row: &FullOrder) -> usize {
         None => 0,
     };
     let returns = row.returns().iter().map(Return::line_count);
-    let lists = returns.chain(shipments(row).iter().map(|one| one.lines.len()));
+    let lists = returns.chain(shipments(row).iter().map(|one| one.lines.len() + one.drawn.len()));
     let lists = lists.chain(additions(row).iter().map(|_| 0));
     let amended: usize = lists.map(|lines| RETURN_BYTES + lines * RETURNED_LINE_BYTES).sum();
     let unknown: usize = unknown_skus(row).map(|sku| sku.len() + 3).sum();
@@ -134,6 +134,12 @@ fn shipment(order: &Order, one: &Shipment) -> api::OrderShipment {
     let mut shown = api::OrderShipment::default();
     shown.lines = line_units(order, &one.lines);
     [shown.actor, _, shown.happened_at, shown.location] = source(&one.source);
+    let origins = one.drawn.iter().map(|(item, location, units)| {
+        let mut origin = api::ShipmentOrigin::default();
+        (origin.item, origin.location, origin.quantity) = (*item, location.to_string(), *units);
+        origin
+    });
+    shown.origins = origins.collect();
     shown.taken_back_at = one.taken_back.map(|(_, at_ms)| time(at_ms));
     shown.reference = one.reference.as_deref().map(str::to_owned);
     (shown.shipped_at, shown.index) = (time(one.at_ms), one.index);
@@ -228,6 +234,7 @@ pub(crate) fn reservation(reservation: &Reservation) -> api::ReservationDetails 
         [line.backordered, line.short] = [missing.waiting, missing.lost].map(if_any);
     }
     details.total_cents = reservation.total_cents;
+    details.currency = reservation.currency.map(|currency| currency.as_str().to_owned());
     details.currency_decimals = currency_decimals(reservation.currency);
     details.status = reservation.status.as_str().to_owned();
     details.order = reservation.status.order();

@@ -152,7 +152,7 @@ impl Columns<'_> {
     fn doubt_units(&self, units: &[UnitsColumn]) -> Option<Question> {
         let is_mapped = !self.with(Field::Quantity).is_empty();
         let by_size = || self.ask_about_packs(units).filter(|_| !is_mapped);
-        let needs_evidence = !self.is_of_known_program() && self.purpose != Purpose::Safety;
+        let needs_evidence = !self.is_of_known_program() && !self.purpose.is_setting();
         self.ask_about_mapped_packs(units).or_else(|| match units {
             [(at, _)] if needs_evidence => {
                 let column = &self.all[*at];
@@ -225,6 +225,7 @@ impl Columns<'_> {
             Purpose::Delivery | Purpose::Transfer => it.units() == Some(Units::Delivered),
             Purpose::Count => it.units() == Some(Units::Counted) && !is_unused(it),
             Purpose::Safety => it.is(header::SAFETY_NAMES),
+            Purpose::Minimum => it.is(header::MINIMUM_NAMES),
         });
         let imported = self.imported_stock.filter(|_| is_count).map(|at| Ok(&self.all[at]));
         if let Some(choice) = only(certain).or(only(current)).or(imported) {
@@ -253,6 +254,7 @@ impl Columns<'_> {
             (Field::Quantity, Purpose::Count) => "the single units that were counted on the shelf",
             (Field::Quantity, Purpose::Transfer) => "the single units to move",
             (Field::Quantity, Purpose::Safety) => "the safety stocks",
+            (Field::Quantity, Purpose::Minimum) => "the minimums",
             (Field::Location, _) => "the locations of this store",
             (Field::From, _) => "the locations that give the units",
             (Field::To, _) => "the locations that get the units",
@@ -276,7 +278,7 @@ impl Columns<'_> {
         }
         // The log of a scanner has a row for each unit.
         let may_be_log =
-            self.purpose != Purpose::Safety && columns.iter().all(|it| it.units().is_none());
+            !self.purpose.is_setting() && columns.iter().all(|it| it.units().is_none());
         let (code, otherwise) = match (field, self.pack_size().filter(|it| !columns.contains(it))) {
             (Field::Location, _) => {
                 let map = quoted(&leave_out(columns));

@@ -28,6 +28,8 @@ const ITEMS: [&str; 3] = ["id", "title", "topic"];
 const SAMPLE_ROWS_MAX: usize = 1000;
 const SAMPLE_CELLS_MAX: usize = 100_000;
 pub(super) const SAFETY_NAMES: &str = "safety safetystock sicherheitsbestand";
+pub(super) const MINIMUM_NAMES: &str = "minimum min minstock minimumstock minqty minquantity \
+                                        minimumquantity parlevel mindestbestand";
 /// Names that mean no field, and still show that their row is a header.
 const OTHER_NAMES: &str = "item product productid itemid itemno code name description available \
                            expected ordered cases";
@@ -84,7 +86,7 @@ impl Target for Field {
         map.get(&name).is_some()
             || skus::NAMES.rank(&folded).is_some()
             || Units::of(&name).is_some_and(|units| units != Units::Other)
-            || [SAFETY_NAMES, OTHER_NAMES].iter().any(|names| is_in(names, &folded))
+            || [SAFETY_NAMES, MINIMUM_NAMES, OTHER_NAMES].iter().any(|names| is_in(names, &folded))
     }
 }
 

@@ -51,6 +51,15 @@ pub enum Purpose {
     Transfer,
     /// They are kept out of the pool.
     Safety,
+    /// A location should have them available.
+    Minimum,
+}
+
+impl Purpose {
+    /// Whether the units are a setting of their shelves, and move nothing.
+    pub fn is_setting(self) -> bool {
+        matches!(self, Self::Safety | Self::Minimum)
+    }
 }
 
 /// The fields that the client gives to columns.

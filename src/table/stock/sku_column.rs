@@ -86,7 +86,7 @@ impl Columns<'_> {
 
     /// The rows of the sample whose items the store must have.
     fn booked_rows(&self, units: &[UnitsColumn]) -> Vec<usize> {
-        let books_zero = matches!(self.purpose, Purpose::Count | Purpose::Safety);
+        let books_zero = self.purpose == Purpose::Count || self.purpose.is_setting();
         let is_booked = |text: &str| {
             text.contains(|c| matches!(c, '1'..='9')) || books_zero && !text.is_empty()
         };

@@ -87,7 +87,7 @@ class ChangeStock(TypedDict):
     note: NotRequired[str | None]
     """A remark for the ledger, such as the cause of a loss. At most 200 bytes in UTF-8."""
     reason: str
-    """`received`, `count`, `damaged`, `returned` or `correction`."""
+    """`received`, `count`, `returned` or `correction`; for a loss `damaged`, `stolen`, `sent_back` (to the supplier) or `given_away`."""
     reference: NotRequired[str | None]
     """The caller's own reference, kept in the ledger. At most 200 bytes in UTF-8."""
     set: NotRequired[int | None]
@@ -241,8 +241,12 @@ Consistency: TypeAlias = Literal['linearizable', 'session', 'stale']
 class CreatedToken(TypedDict):
     """The reply to a `CreateToken`."""
 
+    link: NotRequired[str | None]
+    """With `sign_in_url`: the link that signs one device in, within 24 hours."""
     name: str
     """Its name."""
+    qr_code: NotRequired[list[str]]
+    """That link as a QR code: a text for each row, with `1` for a dark square and `0` for a light one. Draw it with a light margin of four squares."""
     secret: str
     """The value for `Authorization: Bearer`. The store cannot show it again."""
 
@@ -415,6 +419,8 @@ class ItemLocation(TypedDict):
     """Reserved and unshipped units that are bound to it. Missing if there are none."""
     location: str
     """The name of the location."""
+    minimum: NotRequired[int]
+    """The units that it should have available. Missing without a minimum."""
     on_hand: int
     """Units on its shelf."""
     pooled: bool
@@ -520,7 +526,7 @@ class LedgerRow(TypedDict):
     other_location: NotRequired[str | None]
     """For a transfer: the location at its other end."""
     reason: str
-    """`sold`, `cancelled`, `received`, `count`, `damaged`, `returned`, `correction`, `restock`, `deleted` or `transfer`. With `location` also `shipped`, `unshipped` and `committed`."""
+    """`sold`, `cancelled`, `received`, `count`, `damaged`, `stolen`, `sent_back`, `given_away`, `returned`, `correction`, `restock`, `deleted` or `transfer`. With `location` also `shipped`, `unshipped` and `committed`."""
     reference: NotRequired[str | None]
     """The reference in the request that changed the stock, or that of the order."""
     reservation: NotRequired[int | None]
@@ -592,6 +598,26 @@ class Lookup(TypedDict):
     """An HTTP date."""
     Title: NotRequired[str | None]
     Topic: NotRequired[str | None]
+
+
+class LossRow(TypedDict):
+    """The losses with one reason at one location."""
+
+    location: str
+    """The location."""
+    reason: str
+    """`damaged`, `stolen`, `sent_back` or `given_away`."""
+    units: int
+    """Their units."""
+    write_offs: int
+    """The number of its rows in the ledger."""
+
+
+class Losses(TypedDict):
+    """`GET /v1/losses`."""
+
+    rows: list[LossRow]
+    """By reason, and then by location."""
 
 
 MachineRole: TypeAlias = Literal['member', 'facade']
@@ -799,6 +825,28 @@ class NewReservation(TypedDict):
     """Seconds until it expires. The policy sets the maximum, but a bound one may last 14 days."""
 
 
+class OpenOrderGroup(TypedDict):
+    """The open orders of one channel that wait for the same work at one location."""
+
+    channel: NotRequired[str | None]
+    """Their channel; missing without one."""
+    fulfillment: str
+    """`to_ship`, `to_collect` or `waiting`, as in the filter `fulfillment`."""
+    fulfillment_location: str
+    """Where they are collected or shipped."""
+    oldest_at: str
+    """The time of the sale of the first one, RFC 3339 UTC."""
+    orders: int
+    """Their number."""
+
+
+class OpenOrders(TypedDict):
+    """`GET /v1/open-orders`."""
+
+    groups: list[OpenOrderGroup]
+    """By work, then by location, then by channel."""
+
+
 class OrderAddition(TypedDict):
     """What an edit has added to an order. The order's own amounts include it."""
 
@@ -894,6 +942,15 @@ class OrderShipmentLine(TypedDict):
     """The position of the line in the order, from 0."""
     quantity: int
     """Units."""
+
+
+class ParcelLine(TypedDict):
+    """The units of one item in a parcel."""
+
+    item: int
+    """The item number."""
+    quantity: int
+    """Its units."""
 
 
 class PastNamesake(TypedDict):
@@ -1216,6 +1273,8 @@ class Reservation(TypedDict):
     """The sales channel."""
     created_at: str
     """Log time of the creation, RFC 3339 UTC."""
+    currency: NotRequired[str | None]
+    """The currency of its amounts; missing if the store had none."""
     currency_decimals: NotRequired[int | None]
     """The decimals of the amounts of this reservation. Missing if they are 2."""
     customer: NotRequired[str | None]
@@ -1371,6 +1430,17 @@ class ShipOrder(TypedDict):
     """Unless it is `false`, the order gets only one change of this kind with this `reference`."""
 
 
+class ShipmentOrigin(TypedDict):
+    """The units of one item that a shipment has taken from a location."""
+
+    item: int
+    """The item number."""
+    location: str
+    """The location."""
+    quantity: int
+    """Its units."""
+
+
 class StockLine(TypedDict):
     """What a new hold finds under a SKU."""
 
@@ -1395,16 +1465,20 @@ class StockLine(TypedDict):
 
 
 class StockPaperLine(TypedDict):
-    """The units of one item in a delivery or a transfer."""
+    """The units of one item in a delivery, a transfer or a count."""
 
+    difference: NotRequired[int | None]
+    """By how much a count has changed the shelf."""
     expected: NotRequired[int]
     """The units that were expected. Missing if there are none."""
+    happened_at: NotRequired[str | None]
+    """The time of its first units, RFC 3339 UTC. Missing if none have arrived."""
     item: int
     """The item number."""
     location: str
     """The location, for a transfer its start."""
     quantity: int
-    """The delivered or moved units. For an expected line, also those of its partial deliveries."""
+    """The delivered, moved or counted units. For an expected line, those of all its deliveries."""
     sku: NotRequired[str | None]
     """The item's SKU."""
     title: str
@@ -1462,6 +1536,8 @@ class StockReportLine(TypedDict):
     """`booked`; `already_booked` with this reference; or `before_count`, if a later count has seen these units. On request also `expected`; `collected` in a part; `uncounted`, if a full count sets it to 0; `recount`, if it has moved during the count and stays as it is; `released`, if a booked count now offers its units; or `attached`, if a booked delivery now counts for its `order`."""
     title: str
     """The first 60 characters of its title."""
+    to_on_hand: NotRequired[int | None]
+    """For a transfer: the units on hand at its end afterwards."""
 
 
 class StockSheetLine(TypedDict):
@@ -1504,6 +1580,8 @@ class StoreTimeZone(TypedDict):
 class Token(TypedDict):
     """A token without its secret."""
 
+    branch: NotRequired[bool]
+    """Whether it has the scope `branch`, for the goods and the orders of its location."""
     channel: NotRequired[str | None]
     """The channel of the reservations and orders that it makes."""
     channel_only: NotRequired[bool]
@@ -1514,6 +1592,8 @@ class Token(TypedDict):
     """The time of its creation, RFC 3339 UTC."""
     expires_at: NotRequired[str | None]
     """The time at which it expires, RFC 3339 UTC; missing for never."""
+    link_expires_at: NotRequired[str | None]
+    """While its link for signing in is unused: the end of that link, RFC 3339 UTC."""
     location: NotRequired[str | None]
     """The location of its facts that name none."""
     name: str
@@ -1709,6 +1789,8 @@ class ListCountsParametersQuery(TypedDict):
     reference: NotRequired[str]
     location: NotRequired[str]
     open: NotRequired[bool]
+    orders: NotRequired[bool]
+    q: NotRequired[str]
     limit: NotRequired[int]
     cursor: NotRequired[str]
     consistency: NotRequired[Consistency]
@@ -1736,6 +1818,8 @@ class ListDeliveriesParametersQuery(TypedDict):
     reference: NotRequired[str]
     location: NotRequired[str]
     open: NotRequired[bool]
+    orders: NotRequired[bool]
+    q: NotRequired[str]
     limit: NotRequired[int]
     cursor: NotRequired[str]
     consistency: NotRequired[Consistency]
@@ -1925,12 +2009,49 @@ class ListLocationsParametersQuery(TypedDict):
     max_staleness_ms: NotRequired[int]
 
 
+GetLossesParametersQuery = TypedDict(
+    'GetLossesParametersQuery',
+    {
+        'from': NotRequired[str | datetime],
+        'to': NotRequired[str | datetime],
+        'time_zone': NotRequired[str],
+        'location': NotRequired[str],
+        'consistency': NotRequired[Consistency],
+        'min_index': NotRequired[int],
+        'max_staleness_ms': NotRequired[int],
+    },
+)
+
+
+class SetMinimumsParametersQuery(TypedDict):
+    dry_run: NotRequired[bool]
+    reference: NotRequired[str]
+    happened_at: NotRequired[str | datetime]
+    map: NotRequired[str]
+    """At most 4096 bytes in UTF-8."""
+    encoding: NotRequired[str]
+    decimal: NotRequired[Literal['point', 'comma']]
+    location: NotRequired[str]
+
+
+class CountOpenOrdersParametersQuery(TypedDict):
+    consistency: NotRequired[Consistency]
+    min_index: NotRequired[int]
+    max_staleness_ms: NotRequired[int]
+
+
 ListOrdersParametersQuery = TypedDict(
     'ListOrdersParametersQuery',
     {
+        'id': NotRequired[int],
         'item': NotRequired[int],
         'sku': NotRequired[str],
-        'fulfillment': NotRequired[Literal['ready', 'waiting']],
+        'fulfillment': NotRequired[
+            Literal['ready', 'waiting', 'to_ship', 'to_collect', 'open']
+        ],
+        'fulfillment_location': NotRequired[str],
+        'shop_number': NotRequired[str],
+        'cancelled': NotRequired[bool],
         'pickup_location': NotRequired[str],
         'unknown_sku': NotRequired[str],
         'customer': NotRequired[str],
@@ -1940,6 +2061,8 @@ ListOrdersParametersQuery = TypedDict(
         'label': NotRequired[str],
         'from': NotRequired[str | datetime],
         'to': NotRequired[str | datetime],
+        'sold_from': NotRequired[str | datetime],
+        'sold_to': NotRequired[str | datetime],
         'time_zone': NotRequired[str],
         'sort': NotRequired[Literal['id', '-id']],
         'actor': NotRequired[str],
@@ -1962,6 +2085,32 @@ class GetOrderParametersQuery(TypedDict):
     consistency: NotRequired[Consistency]
     min_index: NotRequired[int]
     max_staleness_ms: NotRequired[int]
+
+
+class CancelOrderParametersQuery(TypedDict):
+    dry_run: NotRequired[bool]
+
+
+class EditOrderParametersQuery(TypedDict):
+    dry_run: NotRequired[bool]
+
+
+class GetOrderParcelsParametersQuery(TypedDict):
+    consistency: NotRequired[Consistency]
+    min_index: NotRequired[int]
+    max_staleness_ms: NotRequired[int]
+
+
+class RefundOrderParametersQuery(TypedDict):
+    dry_run: NotRequired[bool]
+
+
+class ReturnOrderParametersQuery(TypedDict):
+    dry_run: NotRequired[bool]
+
+
+class ShipOrderParametersQuery(TypedDict):
+    dry_run: NotRequired[bool]
 
 
 class GetPolicyParametersQuery(TypedDict):
@@ -1997,6 +2146,7 @@ class GetTimeZoneParametersQuery(TypedDict):
 class ListReservationsParametersQuery(TypedDict):
     customer: NotRequired[str]
     reference: NotRequired[str]
+    q: NotRequired[str]
     pickup_location: NotRequired[str]
     short: NotRequired[bool]
     status: NotRequired[Literal['held', 'confirmed', 'released', 'expired']]
@@ -2074,6 +2224,8 @@ class ListTransfersParametersQuery(TypedDict):
     reference: NotRequired[str]
     location: NotRequired[str]
     open: NotRequired[bool]
+    orders: NotRequired[bool]
+    q: NotRequired[str]
     limit: NotRequired[int]
     cursor: NotRequired[str]
     consistency: NotRequired[Consistency]
@@ -2253,6 +2405,8 @@ class ConfirmReservation(TypedDict):
 class CreateToken(TypedDict):
     """`POST /v1/tokens`."""
 
+    branch: NotRequired[bool]
+    """Whether it has the scope `branch`, for the goods and the orders of its location."""
     channel: NotRequired[str | None]
     """The channel of the reservations and orders that it makes."""
     channel_only: NotRequired[bool]
@@ -2269,6 +2423,8 @@ class CreateToken(TypedDict):
     """Its permissions. It needs one here or in `narrow_scopes`."""
     shop: NotRequired[bool]
     """Whether it has the scope `shop`."""
+    sign_in_url: NotRequired[str | None]
+    """The address under which a device reaches the web pages, such as `https://stock.example`. With it, the reply has a link that signs one device in, and its secret allows nothing else."""
     ttl_seconds: NotRequired[int | None]
     """Seconds until it expires; without it, never."""
 
@@ -2330,6 +2486,8 @@ class EditOrder(TypedDict):
 class Identity(TypedDict):
     """`GET /v1/identity`: the client, as the store sees it."""
 
+    branch: NotRequired[bool]
+    """Whether it has the scope `branch`, for the goods and the orders of its location."""
     channel: NotRequired[str | None]
     """The channel of the reservations and orders that it makes."""
     channel_only: NotRequired[bool]
@@ -2348,6 +2506,8 @@ class Identity(TypedDict):
     """All scopes that it has, also the included ones, without the narrow ones."""
     shop: NotRequired[bool]
     """Whether it has the scope `shop`."""
+    sign_in: NotRequired[bool]
+    """Whether the secret is that of a link, which allows only `POST /v1/sign-in`."""
 
 
 class Import(TypedDict):
@@ -2666,6 +2826,26 @@ class OrderHistory(TypedDict):
     """One sample for each 5 seconds in which the replica was up to date, oldest first."""
 
 
+class OrderParcel(TypedDict):
+    """The units of a channel order that have left a location at one time, or have arrived there."""
+
+    at: str
+    """The time, RFC 3339 UTC."""
+    lines: list[ParcelLine]
+    """Its items."""
+    location: str
+    """The location."""
+
+
+class OrderParcels(TypedDict):
+    """`GET /v1/orders/{id}/parcels`."""
+
+    returned: list[OrderParcel]
+    """What is back in the stock, oldest first."""
+    shipped: list[OrderParcel]
+    """What has left, oldest first. Units that were reported without their own time share the time at which the last of them were reported."""
+
+
 class OrderReturn(TypedDict):
     """A return of units of an order, or a refund without any."""
 
@@ -2714,6 +2894,8 @@ class OrderShipment(TypedDict):
     """The shipped units."""
     location: NotRequired[str | None]
     """Where it has happened, if known."""
+    origins: NotRequired[list[ShipmentOrigin]]
+    """Without a `location`: the units that have left other locations than `main`."""
     reference: NotRequired[str | None]
     """The reference, if the request had one."""
     shipped_at: str
@@ -2825,20 +3007,28 @@ class Stock(TypedDict):
 class StockPaper(TypedDict):
     """All that one reference has delivered, moved or counted."""
 
+    deliveries: NotRequired[list[str]]
+    """The deliveries that have named this order."""
+    elsewhere: NotRequired[list[str]]
+    """If it is undone only at the requested `location`: the locations at which it is booked."""
     found: NotRequired[int]
     """The units that a count has found beyond the books. Missing if there are none."""
     happened_at: NotRequired[str | None]
     """The time of its first line, RFC 3339 UTC. Missing if nothing has arrived yet."""
     incoming: NotRequired[int]
     """The units of an expected delivery that have not arrived. Missing if there are none."""
+    is_order: NotRequired[bool]
+    """Whether it was entered as goods on order, and has booked no units under its own reference."""
     items: int
     """The number of its items."""
     lines: NotRequired[list[StockPaperLine]]
-    """If the request names the `reference` of a delivery or a transfer: its first 10,000 lines."""
+    """If the request names the `reference`: its first 10,000 lines."""
     locations: list[str]
     """Where it has happened; for a transfer, its starts."""
     missing: NotRequired[int]
     """The units that a count has missed. Missing if there are none."""
+    order: NotRequired[str | None]
+    """The order that this delivery has named."""
     parts: NotRequired[list[StockPaperPart]]
     """The parts of an open count, oldest first."""
     recount: NotRequired[list[StockPaperLine]]

@@ -58,7 +58,7 @@ pub(super) fn body(operation_id: &str, media_type: &str) -> Option<Value> {
                 { "lines": [{ "item": 2, "quantity": 1 }], "customer": "ada" },
             ],
         }),
-        "book_delivery" | "book_count" | "book_transfer" | "set_safety_stocks"
+        "book_delivery" | "book_count" | "book_transfer" | "set_safety_stocks" | "set_minimums"
             if media_type == "text/csv" =>
         {
             json!("sku,quantity\nRR-1,2\n")
@@ -70,7 +70,7 @@ pub(super) fn body(operation_id: &str, media_type: &str) -> Option<Value> {
             "from": "main", "to": "town", "reference": "T-1",
             "lines": [{ "item": 1, "quantity": 3 }],
         }),
-        "set_safety_stocks" => json!({ "lines": [{ "item": 1, "quantity": 1 }] }),
+        "set_safety_stocks" | "set_minimums" => json!({ "lines": [{ "item": 1, "quantity": 1 }] }),
         "put_location" => json!({ "pooled": true }),
         "return_without_order" => {
             json!({ "lines": [{ "item": 1, "quantity": 1 }], "restock": true, "refund_cents": 900 })

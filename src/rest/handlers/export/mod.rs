@@ -126,6 +126,27 @@ fn source(what: &str, is_for_spreadsheet: bool, params: &mut Params) -> Box<dyn 
     }
 }
 
+/// A name that tells one export from another, such as `sales-by-item-town-from-2026-12-01`.
+fn file_name(what: &str, params: &Params) -> String {
+    let parts = [
+        ("by-", &Groups::BY),
+        ("", &openapi::Location::LOCATION),
+        ("", &openapi::Source::CHANNEL),
+        ("", &ExportQuery::REFERENCE),
+        ("from-", &ExportQuery::FROM),
+        ("before-", &ExportQuery::TO),
+    ];
+    let given = parts.into_iter().filter_map(|(word, name)| Some((word, params.peek(name)?)));
+    given.fold(what.to_owned(), |name, (word, value)| {
+        let plain = |letter: char| if letter.is_ascii_alphanumeric() { letter } else { '-' };
+        let value: String = value.chars().take(NAME_PART_MAX).map(plain).collect();
+        format!("{name}-{word}{value}")
+    })
+}
+
+/// The letters of a parameter in the name of a file.
+const NAME_PART_MAX: usize = 32;
+
 /// `GET /v1/export`
 #[utoipa::path(
     get,
@@ -160,6 +181,7 @@ pub(super) async fn export(
         _ => Format::Csv,
     };
     let what = params.get(&ExportQuery::WHAT).unwrap_or_default();
+    let name = file_name(what, &params);
     let sales_query = (what == "sales").then(|| report::query_of(&mut params));
     let counted = params.peek(&ExportQuery::REFERENCE).map(str::to_owned);
     let is_for_spreadsheet = params.get(&ExportQuery::FOR) == Some("spreadsheet");
@@ -191,7 +213,7 @@ pub(super) async fn export(
     if let Some(query) = sales_query {
         let found;
         (found, view) = report::report(&api, query).await?;
-        source = Box::new(sales::Sales::new(found.groups));
+        source = Box::new(sales::Sales::new(found.groups, is_for_spreadsheet));
     }
     let export = Export { view, source, format, table, has_begun: false, _permit: permit };
     let chunks = stream::try_unfold(Some(export), async |export| {
@@ -205,7 +227,7 @@ pub(super) async fn export(
         Format::Csv => ("text/csv; charset=utf-8", "csv"),
         Format::Ndjson => ("application/x-ndjson", "ndjson"),
     };
-    let disposition = format!("attachment; filename=\"{what}.{ending}\"");
+    let disposition = format!("attachment; filename=\"{name}.{ending}\"");
     let disposition = HeaderValue::from_str(&disposition).expect("an ASCII name");
     response.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static(kind));
     response.headers_mut().insert(CONTENT_DISPOSITION, disposition);

@@ -33,20 +33,30 @@ const UNPRICED: [&str; 2] = ["unpriced_sold", "unpriced_returned"];
 pub(super) struct Sales {
     groups: std::vec::IntoIter<SalesGroup>,
     has_unpriced: bool,
+    /// Whether the location is the first column, where a reader sees it. Programs find it after
+    /// the other columns.
+    is_location_first: bool,
 }
 
 impl Sales {
-    pub(super) fn new(groups: Vec<SalesGroup>) -> Self {
+    pub(super) fn new(groups: Vec<SalesGroup>, is_for_spreadsheet: bool) -> Self {
         let has_unpriced = groups.iter().any(|group| group.sums.unpriced != [0; 2]);
-        Self { has_unpriced, groups: groups.into_iter() }
+        let is_location_first = is_for_spreadsheet && groups.iter().any(|it| it.location.is_some());
+        Self { has_unpriced, is_location_first, groups: groups.into_iter() }
+    }
+
+    /// The location as the first cell of a row, or as the one after the usual cells.
+    fn placed<T>(&self, view: &View, location: T) -> (Vec<T>, Vec<T>) {
+        let cell = Vec::from_iter(view.state.locations().were_several().then_some(location));
+        if self.is_location_first { (cell, Vec::new()) } else { (Vec::new(), cell) }
     }
 }
 
 impl Source for Sales {
     fn begin(&mut self, view: &View, out: &mut RowWriter) {
-        let location = view.state.locations().were_several().then_some("location");
+        let (first, later) = self.placed(view, "location");
         let unpriced = UNPRICED.into_iter().filter(|_| self.has_unpriced);
-        out.cells(COLUMNS.into_iter().chain(location).chain(unpriced));
+        out.cells(first.into_iter().chain(COLUMNS).chain(later).chain(unpriced));
     }
 
     fn write_rows(&mut self, view: &View, out: &mut RowWriter) -> pygmy_storage::Result<bool> {
@@ -56,12 +66,14 @@ impl Source for Sales {
                 out.row(&row);
                 continue;
             }
+            let (first, later) = self.placed(view, row.location);
             out.row(&(
+                first,
                 (row.date, row.channel, row.item, row.sku, row.title, row.sold, row.returned),
                 [row.sales_cents, row.refunds_cents, row.amount_cents, row.tax_cents],
                 (row.currency, row.currency_decimals.unwrap_or(Currency::DECIMALS_DEFAULT)),
                 (row.available, row.reorder_point),
-                Vec::from_iter(view.state.locations().were_several().then_some(row.location)),
+                later,
                 Vec::from_iter(
                     self.has_unpriced.then_some([row.unpriced_sold, row.unpriced_returned]),
                 ),

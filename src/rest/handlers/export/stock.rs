@@ -45,6 +45,9 @@ struct Row<'a> {
     safety_stock: u32,
     bound_to_location: u64,
     available_at_location: u64,
+    /// Only JSON has it, so that a table keeps its released columns.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    minimum: Option<u32>,
     #[serde(skip_serializing_if = "Option::is_none")]
     counted: Option<&'static str>,
 }
@@ -100,6 +103,7 @@ impl Source for Stock {
                     on_hand: shelf.on_hand(),
                     unbooked: shelf.unbooked(),
                     safety_stock: shelf.safety,
+                    minimum: Some(shelf.minimum).filter(|units| *units > 0 && !out.is_csv()),
                     bound_to_location: shelf.bound(),
                     available_at_location: item.available_on(&shelf),
                     ..self.empty_row(item, &shelf.location)

@@ -8,13 +8,16 @@ use axum::{extract::State, response::Response};
 use http::HeaderMap;
 use pygmy_client::api::{self, Consistency};
 use pygmy_http::{endpoints::paths, problem::ApiError};
-use pygmy_storage::{model::StockReason, query::View};
+use pygmy_storage::{
+    model::StockReason,
+    query::{View, search::fold},
+};
 
 use self::paper::Papers;
 use crate::{
     blocking::read_blocking,
     extract::{self, Params},
-    facts::check_place,
+    facts::confine_location,
     handlers::locations::Located,
     node_api::Api,
     openapi,
@@ -33,6 +36,11 @@ query_parameters! {
         LOCATION: Text = openapi::Location::LOCATION;
         /// `true`: the expected deliveries, or the open counts.
         OPEN: Flag = flag("open");
+        /// `true`: the goods on order, also the orders that have arrived. An item keeps its last
+        /// four of those.
+        ORDERS: Flag = flag("orders");
+        /// Only those whose reference contains this text. Case and accents are ignored.
+        SEARCH: Text = text("q").form_field();
     }
 }
 
@@ -108,27 +116,36 @@ async fn list(
     let freshness = params.freshness(headers, Consistency::Linearizable);
     let reference = params.get(&PaperQuery::REFERENCE);
     let location = params.get(&PaperQuery::LOCATION);
-    let (is_open, limit) = (params.get(&PaperQuery::OPEN) == Some(true), params.limit());
+    let has_arrived = params.get(&PaperQuery::ORDERS) == Some(true);
+    let is_open = params.get(&PaperQuery::OPEN) == Some(true) || has_arrived;
+    let (part, limit) = (params.get(&PaperQuery::SEARCH).map(|text| fold(&text)), params.limit());
     // The cursor of the open ones is the last reference.
     let after = is_open.then(|| params.get(&openapi::Page::CURSOR).unwrap_or_default());
     let below = params.cursor(BOOKED).unwrap_or(u64::MAX);
     params.finish()?;
-    let author = api.author(headers)?;
-    check_place(&author, location.as_deref())?;
-    let location = location.map(Arc::from).or(author.location.filter(|_| author.is_clerk));
+    let mut location = location.map(Arc::from);
+    confine_location(&api.author(headers)?, &mut location)?;
     let reply = api.read(freshness).await?;
     let view = Arc::clone(&reply.view);
     let read = move || {
         let papers = Papers { view: &view, reason, location: location.as_deref() };
         let mut page = api::StockPaperPage::default();
+        let is_wanted = |text: &str| part.as_ref().is_none_or(|it| fold(text).contains(it.trim()));
         match (reference, after) {
             (Some(reference), _) => page.papers.extend(papers.with_lines(&reference)?),
-            (None, Some(after)) => page = open(&papers, &after, limit)?,
+            (None, Some(after)) => {
+                let mut references = open_references(&view, reason, &after, has_arrived);
+                references.retain(|text| is_wanted(text));
+                page = open(&papers, references, has_arrived, limit)?;
+            }
             (None, None) => {
                 let next = view.paper_references(
                     (reason, papers.location),
                     (below, limit),
                     &mut |text, index| {
+                        if !is_wanted(text) {
+                            return Ok(false);
+                        }
                         let paper = papers.summary(text)?.filter(|(_, newest)| *newest == index);
                         Ok(paper.map(|(paper, _)| page.papers.push(paper)).is_some())
                     },
@@ -144,27 +161,37 @@ async fn list(
 /// The expected deliveries or the open counts, sorted by reference.
 fn open(
     papers: &Papers<'_>,
-    after: &str,
+    references: BTreeSet<&str>,
+    has_arrived: bool,
     limit: usize,
 ) -> pygmy_storage::Result<api::StockPaperPage> {
     let mut page = api::StockPaperPage::default();
-    for reference in open_references(papers.view, papers.reason, after) {
+    for reference in references {
         if page.papers.len() == limit {
             page.next_cursor = page.papers.last().map(|paper| paper.reference.clone());
             break;
         }
         let paper = papers.summary(reference)?.map(|(paper, _)| paper);
-        page.papers.extend(paper.filter(|it| it.incoming > 0 || !it.parts.is_empty()));
+        page.papers
+            .extend(paper.filter(|it| has_arrived || it.incoming > 0 || !it.parts.is_empty()));
     }
     Ok(page)
 }
 
-fn open_references<'a>(view: &'a View, reason: StockReason, after: &str) -> BTreeSet<&'a str> {
+fn open_references<'a>(
+    view: &'a View,
+    reason: StockReason,
+    after: &str,
+    has_arrived: bool,
+) -> BTreeSet<&'a str> {
     let state = &view.state;
     match reason {
         StockReason::Received => {
-            let all =
-                std::iter::successors(state.incoming_after(after), |it| state.incoming_after(it));
+            let next = |text: &str| match has_arrived {
+                true => state.expected_after(text),
+                false => state.incoming_after(text),
+            };
+            let all = std::iter::successors(next(after), |it| next(it));
             all.map(|reference| &**reference).collect()
         }
         StockReason::Count => {

@@ -24,7 +24,10 @@ struct Sums {
     paper: StockPaper,
     /// The booked and the expected units.
     lines: BTreeMap<Route, (u64, u64)>,
-    times: BTreeSet<LogTimeMs>,
+    /// The time of the first units of each line.
+    times: BTreeMap<Route, LogTimeMs>,
+    /// By how much a count has changed each shelf.
+    differences: BTreeMap<Route, i64>,
     /// The log index of its newest row at the location.
     newest: LogIndex,
     exists: bool,
@@ -36,12 +39,19 @@ impl Papers<'_> {
         Ok(self.add_up(reference)?.map(|sums| (sums.paper, sums.newest)))
     }
 
-    /// The lines of a count can be far more than a reply takes, so an export has them.
+    /// A count can have more lines than a reply takes, so those with a difference come first.
     pub(super) fn with_lines(&self, reference: &str) -> Result<Option<StockPaper>> {
-        let Some(Sums { mut paper, lines, .. }) = self.add_up(reference)? else { return Ok(None) };
-        let most = if self.reason == StockReason::Count { 0 } else { StockSheet::ITEMS_MAX };
-        for (route, (quantity, expected)) in lines.into_iter().take(most) {
-            paper.lines.extend(self.line(&route, quantity, expected));
+        let Some(Sums { mut paper, lines, times, differences, .. }) = self.add_up(reference)?
+        else {
+            return Ok(None);
+        };
+        let mut lines = Vec::from_iter(lines);
+        lines.sort_by_key(|(route, _)| differences.get(route).is_none_or(|units| *units == 0));
+        for (route, (quantity, expected)) in lines.into_iter().take(StockSheet::ITEMS_MAX) {
+            let Some(mut line) = self.line(&route, quantity, expected) else { continue };
+            line.difference = differences.get(&route).copied();
+            line.happened_at = times.get(&route).copied().map(time);
+            paper.lines.push(line);
         }
         if self.reason == StockReason::Count {
             paper.recount = self.to_recount(reference)?;
@@ -99,7 +109,7 @@ impl Papers<'_> {
         paper.to = names(lines.keys().filter_map(|(.., to)| to.as_deref()).collect());
         paper.items = lines.keys().map(|(item, ..)| item).collect::<BTreeSet<_>>().len() as u64;
         paper.units = lines.values().fold(0, |sum, (units, _)| sum.saturating_add(*units));
-        paper.happened_at = times.first().copied().map(time);
+        paper.happened_at = times.values().min().copied().map(time);
         if paper.status.is_empty() {
             paper.status = if lines.is_empty() && self.reason != StockReason::Count {
                 "undone"
@@ -112,8 +122,9 @@ impl Papers<'_> {
     }
 
     fn add_movements(&self, reference: &str, sums: &mut Sums) -> Result<()> {
-        let mut booked = BookedPaper::default();
+        let (mut booked, mut whole) = (BookedPaper::default(), BookedPaper::default());
         self.view.paper_rows((self.reason, reference), &mut |row| {
+            whole.add(row);
             if self.is_here(row.source.shelf()) {
                 sums.newest = row.index;
             }
@@ -124,11 +135,21 @@ impl Papers<'_> {
             }
         })?;
         sums.exists = booked.exists;
-        for ((route, ms), units) in booked.lines {
-            let (sum, _) = sums.lines.entry(route).or_default();
-            *sum = sum.saturating_add_signed(units);
-            sums.times.insert(ms);
+        if booked.exists && booked.lines.is_empty() {
+            let others = BTreeSet::from_iter(whole.lines.keys().map(|((_, from, _), _)| &**from));
+            sums.paper.elsewhere = others.into_iter().map(str::to_owned).collect();
         }
+        for ((route, ms), units) in booked.lines {
+            let (sum, _) = sums.lines.entry(route.clone()).or_default();
+            *sum = sum.saturating_add_signed(units);
+            note_time(&mut sums.times, route, ms);
+        }
+        if self.reason == StockReason::Received {
+            let items = sums.lines.keys().filter_map(|(item, ..)| self.view.item(*item));
+            let order = items.filter_map(|item| item.named_order(reference)).next();
+            sums.paper.order = order.map(ToString::to_string);
+        }
+        let mut deliveries = BTreeSet::new();
         let items = self.view.state.items_expecting(reference);
         for item in items.filter(|_| self.reason == StockReason::Received) {
             let own = item.expected_lines().iter().filter(|line| *line.reference == *reference);
@@ -145,10 +166,16 @@ impl Papers<'_> {
                     let taken = elsewhere.min(*units);
                     (*units, elsewhere) = (*units - taken, elsewhere - taken);
                 }
+                if line.arrived_ms > 0 && line.arrived > 0 && whole.lines.is_empty() {
+                    note_time(&mut sums.times, route.clone(), line.arrived_ms);
+                }
                 sums.lines.insert(route, (line.arrived, line.units));
+                sums.paper.is_order = whole.lines.is_empty();
+                deliveries.extend(line.deliveries.iter().map(ToString::to_string));
                 sums.paper.incoming = sums.paper.incoming.saturating_add(line.incoming());
             }
         }
+        sums.paper.deliveries = deliveries.into_iter().collect();
         sums.lines.retain(|_, units| *units != (0, 0));
         if sums.paper.incoming > 0 {
             sums.paper.status = "expected".to_owned();
@@ -157,7 +184,7 @@ impl Papers<'_> {
     }
 
     fn add_count(&self, reference: &str, sums: &mut Sums) -> Result<()> {
-        let Sums { paper, lines, times, newest, exists } = sums;
+        let Sums { paper, lines, times, differences, newest, exists } = sums;
         self.view.paper_rows((StockReason::Recount, reference), &mut |row| {
             *exists |= self.is_here(row.source.shelf());
         })?;
@@ -170,20 +197,26 @@ impl Papers<'_> {
             for &(item, units, ms) in &part.lines {
                 let (sum, _) = lines.entry((item, location.clone(), None)).or_default();
                 *sum = sum.saturating_add(units);
-                times.insert(ms);
+                note_time(times, (item, location.clone(), None), ms);
             }
         }
         self.view.paper_rows((StockReason::Count, reference), &mut |row| {
             if self.is_here(row.source.shelf()) {
                 *newest = row.index;
                 let route = (row.item, row.source.shelf().clone(), None);
-                lines.insert(route, (row.counted.unwrap_or(0), 0));
-                times.insert(row.source.time(row.at_ms));
+                lines.insert(route.clone(), (row.counted.unwrap_or(0), 0));
+                differences.insert(route.clone(), row.delta);
+                note_time(times, route, row.source.time(row.at_ms));
                 let sum = if row.delta < 0 { &mut paper.missing } else { &mut paper.found };
                 *sum = sum.saturating_add(row.delta.unsigned_abs());
             }
         })
     }
+}
+
+fn note_time(times: &mut BTreeMap<Route, LogTimeMs>, route: Route, ms: LogTimeMs) {
+    let first = times.entry(route).or_insert(ms);
+    *first = ms.min(*first);
 }
 
 fn shown(part: &CountPart) -> StockPaperPart {

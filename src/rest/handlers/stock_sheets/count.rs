@@ -8,7 +8,7 @@ use std::{
     sync::Arc,
 };
 
-use pygmy_client::api::StockSheet;
+use pygmy_client::api::{Advice, StockSheet};
 use pygmy_http::problem::{ApiError, Code};
 use pygmy_storage::{
     model::{FinishCount, ItemId, StockChange, StockroomRefusal},
@@ -49,7 +49,7 @@ pub(super) fn complete(
         let mut parts =
             view.count_parts().filter(|it| it.reference == reference && *it.location == *location);
         let replaced = parts.find(|part| part.name == *name || name.is_empty());
-        sheet.report.notes.extend(match (replaced, has_lines) {
+        let note = match (replaced, has_lines) {
             (Some(part), true) => Some(format!(
                 "These lines replace the earlier part {name:?}, which has {} items. To add to it, \
                  give them another name.",
@@ -59,7 +59,10 @@ pub(super) fn complete(
                 Some("No open count has this reference and part.".to_owned())
             }
             _ => None,
-        });
+        };
+        let advice = note.iter().filter(|_| has_lines).map(|it| Advice::new("replaces_part", it));
+        sheet.report.advice.extend(advice);
+        sheet.report.notes.extend(note);
         return match (is_booked && !is_open, has_lines) {
             (false, _) => Ok(Ok(())),
             (true, true) => {

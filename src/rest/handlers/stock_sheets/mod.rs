@@ -1,10 +1,11 @@
-//! Deliveries, counts, transfers and safety stocks: the units of many items in one log entry.
+//! Deliveries, counts, transfers, safety stocks and minimums: many items in one log entry.
 
 mod catalog;
 mod count;
 mod notes;
 mod parameters;
 mod read;
+mod rebooking;
 mod report;
 mod resolve;
 mod resolved;
@@ -154,6 +155,33 @@ pub(super) async fn set_safety(
     book(&api, Purpose::Safety, params, request).await
 }
 
+/// `POST /v1/minimums`
+#[utoipa::path(
+    post,
+    path = paths::MINIMUMS,
+    operation_id = "set_minimums",
+    tag = "items",
+    summary = "Sets the units that a location should have available: all lines or none",
+    description = "Like `POST /v1/safety-stocks`. A minimum keeps no unit from a customer. It \
+        decides what `GET /v1/items` lists with `location` and `reorder`.",
+    params(openapi::DryRun, File, Place, openapi::Write),
+    request_body(content((api::StockSheet = "application/json"), (String = "text/csv"))),
+    responses(
+        (status = 200, description = "The result for each item", body = api::StockReport),
+        openapi::NotFoundErrors,
+        openapi::WrongStateErrors,
+        openapi::BodyErrors,
+        openapi::WriteErrors,
+    ),
+)]
+pub(super) async fn set_minimums(
+    State(api): State<Api>,
+    params: Params,
+    request: Request,
+) -> Result<Response, ApiError> {
+    book(&api, Purpose::Minimum, params, request).await
+}
+
 async fn book(
     api: &Api,
     purpose: Purpose,
@@ -186,10 +214,10 @@ async fn book(
     };
     let claim = match finish {
         Some(sent) => claim_of_page(api, &parts.headers, &sheet, &sent),
-        // The lines of such a count follow from the state, so those of a retry can differ. Its
-        // reference books each item once.
+        // The lines or the time of such a sheet follow from the state, so those of a retry can
+        // differ. Its reference books each item once.
         None => (api.claim(&parts.headers, &command))
-            .map(|claim| claim.filter(|_| !sheet.steps.is_full && !sheet.steps.is_saved)),
+            .map(|claim| claim.filter(|_| !sheet.steps.follows_state())),
     };
     let claim = claim.map_err(not_applied)?;
     let reply = api.write_within(&parts.headers, claim, command, remaining(deadline)).await?;
@@ -249,6 +277,10 @@ fn complete(
             refused => refused,
         },
         Purpose::Count => count::complete(view, &mut sheet)?,
+        Purpose::Delivery => {
+            rebooking::keep_first_time(view, &mut sheet)?;
+            sheet.check_correction(view, author)?
+        }
         _ => sheet.check_correction(view, author)?,
     };
     sheet.record_coverage(view);

@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeSet, sync::Arc};
 
-use pygmy_client::api::StockReportLine;
+use pygmy_client::api::{Advice, StockReportLine};
 use pygmy_storage::{
     Result,
     disk::level::WITHHOLDS_BY_DEFAULT,
@@ -46,7 +46,9 @@ pub(super) fn add(
 ) -> Result<()> {
     let reference = sheet.request.reference.clone().unwrap_or_default();
     let (request, [before, after]) = (&sheet.request, views);
-    let mut notes = Vec::from_iter(overdrawn(sheet, results));
+    let mut notes = Vec::new();
+    let coded = |code, text: Option<String>| text.map(|text| Advice::new(code, text));
+    let mut warnings = Vec::from_iter(coded("overdrawn", overdrawn(sheet, results)));
     let mut doubled = Doubled::new(after, request.fact.new_goods);
     let changes = results.iter().map(|Shelved { line, item, location }| Change {
         items: (before.item(item.id).filter(|_| !is_replayed).map(|it| &**it), item),
@@ -60,7 +62,7 @@ pub(super) fn add(
                 doubled.add_delivery(&reference, &changes.collect::<Vec<_>>())?;
             }
             notes.extend(still_short(after, request.order.as_ref().unwrap_or(&reference)));
-            notes.extend(beyond_order(after, &reference, results));
+            warnings.extend(coded("beyond_order", beyond_order(after, &reference, results)));
             let arrived = results.iter().filter(|it| it.line.quantity > 0).map(|it| &*it.item);
             sheet.report.open_orders = open_orders::of(&reference, arrived);
         }
@@ -75,7 +77,8 @@ pub(super) fn add(
                 notes.push(FINISHED_BEFORE.to_owned());
             }
             if !sheet.steps.finishes {
-                notes.extend(replaced_count(before, &reference, results)?);
+                warnings
+                    .extend(coded("replaces_count", replaced_count(before, &reference, results)?));
             }
             let is_last = sheet.report.next_cursor.is_none();
             if !sheet.steps.is_full && is_last {
@@ -95,6 +98,7 @@ pub(super) fn add(
         };
     let mut advice = doubled.advice(if report.dry_run { HOW_TO_BELIEVE } else { &afterwards });
     advice.extend(open_orders::advice(after, &report.open_orders));
+    advice.extend(warnings);
     report.advice.extend_from_slice(&advice);
     report.notes.extend(advice.into_iter().map(|one| one.text).chain(notes));
     Ok(())

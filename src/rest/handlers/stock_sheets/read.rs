@@ -68,6 +68,7 @@ impl Sheet {
                 has_moved: params.get(&Route::ALREADY_MOVED) == Some(true),
             },
             Purpose::Safety => Booking::SafetyStock,
+            Purpose::Minimum => Booking::Minimum(()),
             _ => Booking::Units,
         };
         let location = params.get(&location_field(purpose));
@@ -199,7 +200,7 @@ impl Sheet {
         let is_booking_count = is(Purpose::Count) && !undo && part.is_none();
         [
             ("replace", replace, (is(Purpose::Delivery) || is(Purpose::Transfer)) && !undo),
-            ("undo", undo, !is(Purpose::Safety)),
+            ("undo", undo, !self.purpose.is_setting()),
             ("expected", expected, is(Purpose::Delivery)),
             ("order", self.body.order.is_some(), is(Purpose::Delivery) && !undo && !expected),
             ("part", part.is_some(), is(Purpose::Count)),
@@ -238,7 +239,7 @@ impl Sheet {
         }
         let is_new = !(*undo || *finish || self.body.replace);
         validator.check(
-            reference.is_some() || self.report.dry_run && is_new || self.purpose == Purpose::Safety,
+            reference.is_some() || self.report.dry_run && is_new || self.purpose.is_setting(),
             "/reference",
             "is needed, so that a repeated request changes nothing",
         );

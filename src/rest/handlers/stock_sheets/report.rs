@@ -50,7 +50,7 @@ pub(super) fn report(
             _ if is_part => "collected",
             _ if is_undated || steps.recount.contains(&id) => "recount",
             (_, Booking::Expected(())) => "expected",
-            (_, Booking::SafetyStock) => "booked",
+            (_, Booking::SafetyStock | Booking::Minimum(())) => "booked",
             (None, _) if is_released => "released",
             (None, _) if is_attached => "attached",
             (None, _) => "already_booked",
@@ -59,6 +59,12 @@ pub(super) fn report(
             _ => "booked",
         });
         line.on_hand = item.shelf_at(&location).map_or(0, |shelf| shelf.on_hand());
+        if let Booking::Transfer { to, .. } = &request.booking
+            && request.lines.contains_key(&(id, None))
+            && location == *usual
+        {
+            line.to_on_hand = Some(item.shelf_at(to).map_or(0, |shelf| shelf.on_hand()));
+        }
         (line.committed, line.available) = (item.committed(), item.available());
         if sheet.purpose == Purpose::Delivery {
             let served = item.expected_lines().iter().filter(|it| it.is_served_by(reference));

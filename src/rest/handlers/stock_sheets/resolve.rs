@@ -77,7 +77,7 @@ impl Sheet {
         own: Option<Arc<str>>,
     ) -> Result<Resolved, ApiError> {
         let (happened_ms, line_times) = self.check()?;
-        let is_count = matches!(self.purpose, Purpose::Count | Purpose::Safety);
+        let is_count = self.purpose == Purpose::Count || self.purpose.is_setting();
         let usual = self.body.location.as_deref().map(Arc::from).or(own);
         let locations = self.locations(view, usual.as_ref())?;
         let usual_ms = happened_ms.or((!line_times.is_empty()).then(wall_clock_ms));
@@ -151,7 +151,7 @@ impl Sheet {
             _ => (StockReason::Count, StockChange::Set),
         };
         let mut fact = match self.purpose {
-            Purpose::Safety => StockFact::default(),
+            Purpose::Safety | Purpose::Minimum => StockFact::default(),
             _ => StockFact::new(happened_ms, self.body.unique_reference != Some(false)),
         };
         let steps = Steps::of(&self.body)?;

@@ -155,7 +155,9 @@ pub(super) struct Steps {
     pub(super) recount: BTreeSet<ItemId>,
     /// Whether its time is only that at which its file was saved.
     pub(super) is_saved: bool,
-    /// The shelves of such a count that stay as they are, because a paper without a time was booked
+    /// Whether a delivery has got the time of its undone booking.
+    pub(super) is_backdated: bool,
+    /// The shelves of a saved count that stay as they are, because a paper without a time was booked
     /// since, with their counted units.
     pub(super) undated: BTreeMap<ShelfKey, u64>,
 }
@@ -173,6 +175,10 @@ impl Steps {
             is_saved: body.saved_at.is_some() && body.happened_at.is_none(),
             ..Self::default()
         })
+    }
+
+    pub(super) fn follows_state(&self) -> bool {
+        self.is_full || self.is_saved || self.is_backdated
     }
 
     pub(super) fn is_paged(&self) -> bool {
