@@ -13,6 +13,7 @@ mod files;
 mod items;
 pub(crate) mod local;
 mod locations;
+mod losses;
 mod orders;
 mod personal_data;
 mod prepare;
@@ -31,6 +32,7 @@ use clap::CommandFactory;
 use clap_complete::Shell;
 use futures_util::future::{BoxFuture, select_all};
 use pygmy_base::task::spawn_blocking;
+use pygmy_table::stock::Purpose;
 use tokio::{
     runtime::Handle,
     signal::unix::{SignalKind, signal},
@@ -281,8 +283,8 @@ async fn dispatch(mut command: Command) -> Result<CommandOutput, CommandError> {
         Command::Items(args) => items::items(args).await,
         Command::Item(args) => items::item(args).await,
         Command::Topics(args) => items::topics(args).await,
-        Command::Orders(args) => orders::orders(args).await,
-        Command::Order(args) => orders::order(args).await,
+        Command::Orders(args) => orders::list::orders(args).await,
+        Command::Order(args) => orders::find::order(args).await,
         Command::Cancel(args) => amend::cancel(args).await,
         Command::Ship(args) => amend::ship(args).await,
         Command::EditOrder(args) => amend::edit_order(args).await,
@@ -311,7 +313,9 @@ async fn dispatch(mut command: Command) -> Result<CommandOutput, CommandError> {
         Command::Count(args) => stock_sheets::count(args).await,
         Command::Location(command) => locations::run(command).await,
         Command::Transfer(args) => stock_sheets::transfer(args).await,
-        Command::SafetyStock(args) => stock_sheets::safety_stock(args).await,
+        Command::SafetyStock(args) => stock_sheets::set(Purpose::Safety, args).await,
+        Command::Minimum(args) => stock_sheets::set(Purpose::Minimum, args).await,
+        Command::Losses(args) => losses::losses(args).await,
         Command::CreateItem(args) => items::create_item(args).await,
         Command::PatchItem(args) => items::patch_item(args).await,
         Command::DeleteItem(args) => items::delete_item(args).await,

@@ -18,7 +18,8 @@ use crate::{
 };
 
 /// Reasons for stock changes.
-const REASONS: [&str; 5] = ["received", "count", "damaged", "returned", "correction"];
+const REASONS: [&str; 8] =
+    ["received", "count", "damaged", "stolen", "sent_back", "given_away", "returned", "correction"];
 
 /// Checks a sort order of the REST interface.
 fn parse_sort(text: &str) -> Result<String, String> {

@@ -37,6 +37,7 @@ impl FlagNames {
             Command::Count(_) => &[("part", "--part"), ("finish", "--finish")],
             Command::Buy(_)
             | Command::SafetyStock(_)
+            | Command::Minimum(_)
             | Command::Reserve(_)
             | Command::Ship(_)
             | Command::Stock(_)

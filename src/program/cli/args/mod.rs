@@ -48,12 +48,12 @@ pub(super) use self::{
     order_changes::{Cancel, EditOrder, PatchOrder, Refund, Return, Ship, Unship},
     order_history::ImportOrders,
     orders::{
-        Amounts, Buy, Conditional, Confirm, EraseCustomer, EraseOrder, Extend, Journal, OrderBatch,
-        Orders, Release, ReplaceLines, Reservations, Reserve, Sales,
+        Amounts, Buy, Conditional, Confirm, EraseCustomer, EraseOrder, Extend, Journal, Losses,
+        OrderBatch, Orders, Release, ReplaceLines, Reservations, Reserve, Sales, ShowOrder,
     },
     prices::RestorePrices,
     relay::Relay,
-    stock_sheets::{Correction, Count, Listing, Receive, SafetyStock, Sheet, Transfer},
+    stock_sheets::{Correction, Count, Listing, Receive, Sheet, ShelfSetting, Transfer},
     target::{Given, Remote, Target, URL_DEFAULT},
     tls::{CaFile, CertsCommand, InitCerts, IssueCert, MemberScheme},
     tokens::{Admin, Token, TokenCommand, TokenSource},
@@ -196,6 +196,8 @@ Exits with 1 if one of them does not exist.")]
     /// List orders
     #[command(after_help = "Examples:
   pygmy orders --limit 20 --json
+  pygmy orders --open --channel web
+  pygmy orders --to-ship --fulfillment-location main --pick-list
   pygmy orders --reference web-17
   pygmy orders --waiting --sku RR-1
   pygmy orders --customer ada --item 5 --newest
@@ -213,9 +215,11 @@ It has a row for each token that has a channel or has reported channel orders.")
   pygmy ledger 5 --limit 20")]
     Ledger(Ledger),
     /// Show an order
-    #[command(after_help = "Example:
-  pygmy order 1")]
-    Order(ReadNumber),
+    #[command(after_help = "Examples:
+  pygmy order 1
+  pygmy order web:1050
+  pygmy order '#1050'")]
+    Order(ShowOrder),
     /// Ship units of an order: they leave the shelf
     #[command(after_help = "Examples:
   pygmy ship 1 --reference DE-4711
@@ -248,6 +252,11 @@ Refunds are negative. Rows are only added, so the sums of a past day never chang
 Each sale and refund counts at the time at which it has happened. The totals include all pages.
 `pygmy export --what sales` writes all rows as CSV.")]
     Sales(Sales),
+    /// Show the units that were written off, by reason and location
+    #[command(after_help = "Example:
+  pygmy losses --from 2025-01-01 --to 2025-02-01
+`pygmy stock 5 --delta -1 --reason stolen` writes a unit off.")]
+    Losses(Losses),
     /// Cancel an order or a part of it, and return the unshipped units to stock
     #[command(after_help = "Examples:
   pygmy cancel 1
@@ -399,7 +408,14 @@ the units are missing, or if a customer would have to wait.")]
   pygmy safety-stock stock.csv
 The file has the columns sku, safety_stock and optionally location, like that of
 `pygmy export --what stock`. 0 removes a safety stock.")]
-    SafetyStock(SafetyStock),
+    SafetyStock(ShelfSetting),
+    /// Set the units that a location should have, for the list of what to refill
+    #[command(after_help = "Examples:
+  pygmy minimum --location town --sku RR-1:3
+  pygmy minimum minimums.csv
+  pygmy items --location town --reorder --refill-from main
+The file has the columns sku, minimum and optionally location. 0 removes a minimum.")]
+    Minimum(ShelfSetting),
     /// Create an item; the store assigns its number
     #[command(after_help = "Example:
   pygmy create-item --title 'Raft in Rhymes' --topic Misc --price 12.50 --stock 40")]

@@ -367,12 +367,30 @@ pub(in crate::cli) struct Orders {
     /// Only orders with a line of the item that has this SKU
     #[arg(long, conflicts_with = "item")]
     pub(in crate::cli) sku: Option<String>,
-    /// Only orders whose unshipped units are all on the shelf
-    #[arg(long, conflicts_with = "waiting")]
+    /// Only orders with unshipped units, also channel orders. Below them are their counts
+    #[arg(long, group = "work")]
+    pub(in crate::cli) open: bool,
+    /// Only open orders that are ready for a parcel, also channel orders
+    #[arg(long, group = "work")]
+    pub(in crate::cli) to_ship: bool,
+    /// Only open orders that are ready for their customer at a location
+    #[arg(long, group = "work")]
+    pub(in crate::cli) to_collect: bool,
+    /// Only orders that Pygmy keeps, and whose unshipped units are all on the shelf
+    #[arg(long, group = "work")]
     pub(in crate::cli) ready: bool,
     /// Only orders with units that wait for stock
-    #[arg(long)]
+    #[arg(long, group = "work")]
     pub(in crate::cli) waiting: bool,
+    /// Add up the unshipped units of all these orders by item
+    #[arg(long, requires = "work", conflicts_with_all = ["json", "cursor"])]
+    pub(in crate::cli) pick_list: bool,
+    /// Only orders that are collected or shipped at this location
+    #[arg(long, value_name = "NAME")]
+    pub(in crate::cli) fulfillment_location: Option<String>,
+    /// Only orders with this number in their shop: 1050 finds web:1050
+    #[arg(long, value_name = "NUMBER")]
+    pub(in crate::cli) shop_number: Option<String>,
     /// Only orders that wait to be collected at this location
     #[arg(long, value_name = "NAME")]
     pub(in crate::cli) pickup_location: Option<String>,
@@ -400,7 +418,15 @@ pub(in crate::cli) struct Orders {
     /// Only orders placed before this time
     #[arg(long, value_name = "TIME", value_parser = parse_local_time)]
     pub(in crate::cli) to: Option<String>,
-    /// Time zone of the dates in --from and --to [default: that of the store]
+    /// Like --from, by the time of the sale, as `pygmy sales` counts it
+    #[arg(long, value_name = "TIME", value_parser = parse_local_time)]
+    #[arg(conflicts_with_all = ["from", "to"])]
+    pub(in crate::cli) sold_from: Option<String>,
+    /// Like --to, by the time of the sale
+    #[arg(long, value_name = "TIME", value_parser = parse_local_time)]
+    #[arg(conflicts_with_all = ["from", "to"])]
+    pub(in crate::cli) sold_to: Option<String>,
+    /// Time zone of the dates [default: that of the store]
     #[arg(long, value_name = "ZONE")]
     pub(in crate::cli) time_zone: Option<String>,
     /// Show the newest orders first
@@ -410,6 +436,33 @@ pub(in crate::cli) struct Orders {
     pub(in crate::cli) source: Source,
     #[command(flatten)]
     pub(in crate::cli) page: Page,
+    #[command(flatten)]
+    pub(in crate::cli) reading: Reading,
+}
+
+#[derive(Debug, Args)]
+pub(in crate::cli) struct ShowOrder {
+    /// Its number, its reference, or # and the number that its shop has given it
+    #[arg(value_name = "NUMBER")]
+    pub(in crate::cli) name: String,
+    #[command(flatten)]
+    pub(in crate::cli) reading: Reading,
+}
+
+#[derive(Debug, Args)]
+pub(in crate::cli) struct Losses {
+    /// Only losses at or after this time; a date means its first moment
+    #[arg(long, value_name = "TIME", value_parser = parse_local_time)]
+    pub(in crate::cli) from: Option<String>,
+    /// Only losses before this time
+    #[arg(long, value_name = "TIME", value_parser = parse_local_time)]
+    pub(in crate::cli) to: Option<String>,
+    /// Time zone of dates, for example Europe/Berlin [default: that of the store]
+    #[arg(long, value_name = "ZONE")]
+    pub(in crate::cli) time_zone: Option<String>,
+    /// Only losses at this location
+    #[arg(long, value_name = "NAME")]
+    pub(in crate::cli) location: Option<String>,
     #[command(flatten)]
     pub(in crate::cli) reading: Reading,
 }

@@ -10,7 +10,7 @@ use super::Command;
 const GROUPS: [(&str, &str); 11] = [
     ("Try it on this machine", "up status kill start down shop"),
     ("Items", "items item search lookup topics create-item put-item patch-item delete-item prices"),
-    ("Stock", "stock receive count ledger location transfer safety-stock"),
+    ("Stock", "stock receive count ledger location transfer safety-stock minimum losses"),
     ("Orders", "buy order-batch orders order edit-order patch-order ship unship prepare channels"),
     ("Refunds and books", "cancel return refund journal sales"),
     ("Reservations", "reserve replace-lines confirm extend release reservations reservation"),

@@ -1,4 +1,4 @@
-//! The arguments of `pygmy receive`, `count`, `transfer` and `safety-stock`.
+//! The arguments of `pygmy receive`, `count`, `transfer`, `safety-stock` and `minimum`.
 
 use std::path::PathBuf;
 
@@ -104,7 +104,7 @@ pub(in crate::cli) struct Transfer {
 
 #[derive(Debug, Args)]
 #[command(group = input(&[]))]
-pub(in crate::cli) struct SafetyStock {
+pub(in crate::cli) struct ShelfSetting {
     #[command(flatten)]
     pub(in crate::cli) place: FactPlace,
     #[command(flatten)]

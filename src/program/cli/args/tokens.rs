@@ -48,13 +48,14 @@ pub(in crate::cli) enum TokenCommand {
   pygmy token create webshop --scope shop --location any --token-file ops.token
   pygmy token create till-1 --scope channel --channel town --token-file ops.token
   pygmy token create town-floor --scope clerk --location town --token-file ops.token
+  pygmy token create town-phone --scope branch --location town --link https://stock.example
   pygmy token create agency --scope catalog --expires-in 30d --token-file ops.token
 The secret is shown only once.")]
     Create {
         /// A unique name, for the audit log
         name: String,
         /// Permissions, separated by commas: read, order, stock, admin; or the narrow ones catalog,
-        /// checkout, monitoring, backup, channel, clerk, shop
+        /// checkout, monitoring, backup, channel, clerk, shop, branch
         #[arg(long, required = true, value_delimiter = ',', value_parser = parse_scope)]
         scope: Vec<Scope>,
         /// Sales channel of its orders and reservations. With the scope channel or shop, it sees
@@ -62,11 +63,16 @@ The secret is shown only once.")]
         /// shop: the token's name]
         #[arg(long, value_name = "NAME", required_if_eq("scope", "channel"))]
         channel: Option<String>,
-        /// Location of its sales, counts and other facts that name none. With the scope clerk, it
-        /// moves the goods of no other. With several locations, the scopes order, channel and shop
-        /// need one, or "any"
-        #[arg(long, value_name = "NAME", required_if_eq("scope", "clerk"))]
+        /// Location of its sales, counts and other facts that name none. With the scope clerk or
+        /// branch, it moves the goods of no other. With several locations, the scopes order,
+        /// channel and shop need one, or "any"
+        #[arg(long, value_name = "NAME")]
+        #[arg(required_if_eq_any([("scope", "clerk"), ("scope", "branch")]))]
         location: Option<String>,
+        /// Print a link and a QR code that sign one device in, in place of the secret. URL is the
+        /// address under which that device reaches the store
+        #[arg(long, value_name = "URL")]
+        link: Option<String>,
         /// Let it expire after this time, such as 90s, 15m, 12h or 30d [default: never]
         #[arg(long, value_name = "DURATION", value_parser = parse_lifetime)]
         expires_in: Option<u64>,
@@ -100,7 +106,7 @@ pub(in crate::cli) struct Admin {
 fn parse_scope(text: &str) -> Result<Scope, &'static str> {
     Scope::parse(text).ok_or(
         "the scopes are read, order, stock, admin, catalog, checkout, monitoring, backup, \
-         channel, clerk and shop",
+         channel, clerk, shop and branch",
     )
 }
 

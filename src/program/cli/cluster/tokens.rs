@@ -2,6 +2,10 @@
 
 use pygmy_http::access::SECRET_PREFIX;
 use pygmy_raft::credentials::SecretProof;
+use qrcode::{
+    Color,
+    render::{Renderer, unicode::Dense1x2},
+};
 
 use super::serve;
 use crate::{
@@ -21,14 +25,23 @@ use crate::{
 
 pub(in crate::cli) async fn run(command: TokenCommand) -> Result<CommandOutput, CommandError> {
     match command {
-        TokenCommand::Create { name, scope, channel, location, expires_in, mut admin } => {
+        TokenCommand::Create { name, scope, channel, location, link, expires_in, mut admin } => {
             let mut new = CreateToken::new(name, scope);
             (new.ttl_seconds, new.channel, new.location) = (expires_in, channel, location);
+            new.sign_in_url = link;
             let client = client(&mut admin)?;
             let created = client.execute(IssueToken::new(&new)).await.map_err(admin_error)?;
             private_output::protect();
             if admin.reading.json {
                 return Ok(CommandOutput::json(&created, Exit::Ok));
+            }
+            if let Some(link) = created.link {
+                let (name, code) = (created.name, drawn(&created.qr_code));
+                let note = format!(
+                    "{code}\nCreated {name}. The link signs one device in, within 24 hours. That \
+                     device stays signed in until `pygmy token revoke {name}`."
+                );
+                return Ok(CommandOutput { note: Some(note), ..CommandOutput::ok(link) });
             }
             let note = format!("Created {}. Its secret cannot be shown again.", created.name);
             Ok(CommandOutput { note: Some(note), ..CommandOutput::ok(created.secret) })
@@ -43,6 +56,7 @@ pub(in crate::cli) async fn run(command: TokenCommand) -> Result<CommandOutput, 
                 let scopes = scopes.chain(token.channel_only.then_some(&Scope::Channel));
                 let scopes = scopes.chain(token.clerk.then_some(&Scope::Clerk));
                 let scopes = scopes.chain(token.shop.then_some(&Scope::Shop));
+                let scopes = scopes.chain(token.branch.then_some(&Scope::Branch));
                 let scopes: Vec<_> = scopes.map(|scope| scope.as_str()).collect();
                 let expires = token.expires_at.unwrap_or_else(|| "never".to_owned());
                 vec![
@@ -52,10 +66,12 @@ pub(in crate::cli) async fn run(command: TokenCommand) -> Result<CommandOutput, 
                     expires,
                     show::cell(token.channel),
                     show::cell(token.location),
+                    show::cell(token.link_expires_at),
                 ]
             });
             let headings = ["token", "scopes", "created", "expires"];
-            Ok(CommandOutput::ok(show::sparse_table(&headings, &["channel", "location"], rows)))
+            let optional = ["channel", "location", "unused link expires"];
+            Ok(CommandOutput::ok(show::sparse_table(&headings, &optional, rows)))
         }
         TokenCommand::Revoke { name, mut admin } => {
             client(&mut admin)?.execute(RevokeToken::new(&name)).await.map_err(admin_error)?;
@@ -65,6 +81,16 @@ pub(in crate::cli) async fn run(command: TokenCommand) -> Result<CommandOutput, 
             })
         }
     }
+}
+
+/// A QR code for a terminal with light text. Cameras also read the reverse.
+fn drawn(rows: &[String]) -> String {
+    const MARGIN: u32 = 4;
+    let digits = rows.iter().flat_map(|row| row.bytes());
+    let squares =
+        Vec::from_iter(digits.map(|it| if it == b'1' { Color::Dark } else { Color::Light }));
+    let mut code = Renderer::<Dense1x2>::new(&squares, rows.len(), MARGIN);
+    code.dark_color(Dense1x2::Light).light_color(Dense1x2::Dark).build()
 }
 
 fn client(Admin { config, reading }: &mut Admin) -> Result<Client, CommandError> {

@@ -165,6 +165,7 @@ fn item_locations(items: &[ItemDetails]) -> String {
                 at.on_hand.to_string(),
                 units(at.unbooked),
                 units(at.safety_stock),
+                units(at.minimum),
                 units(at.bound),
                 cell(at.available),
             ]
@@ -172,7 +173,7 @@ fn item_locations(items: &[ItemDetails]) -> String {
     });
     sparse_table(
         &["#item", "location", "pooled", "#on hand"],
-        &["#unbooked", "#safety stock", "#bound", "#available"],
+        &["#unbooked", "#safety stock", "#minimum", "#bound", "#available"],
         rows,
     )
 }

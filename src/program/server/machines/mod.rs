@@ -119,7 +119,15 @@ async fn create_token(node: &Arc<Node>, machine: &Machine) -> Result<()> {
     let hash = machine.token_hash;
     change_token(
         node,
-        TokenChange::Create { name, scopes, hash, ttl_ms: None, channel: None, location: None },
+        TokenChange::Create {
+            name,
+            scopes,
+            hash,
+            ttl_ms: None,
+            channel: None,
+            location: None,
+            link_ttl_ms: None,
+        },
     )
     .await
 }

@@ -216,6 +216,7 @@ impl<'a> Booking<'a> {
             let request = match self.job.purpose {
                 Purpose::Count => BookStock::count(&sheet),
                 Purpose::Safety => BookStock::safety_stock(&sheet),
+                Purpose::Minimum => BookStock::minimum(&sheet),
                 _ => BookStock::delivery(&sheet),
             };
             return Ok(self.client.execute(request.dry_run(dry_run)).await?);

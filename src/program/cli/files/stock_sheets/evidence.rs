@@ -43,6 +43,7 @@ pub(super) async fn compare(
         Purpose::Count => "counts",
         Purpose::Transfer => "transfers",
         Purpose::Safety => "safety-stocks",
+        Purpose::Minimum => "minimums",
     };
     let query = [
         ("map", (!form.map.is_empty()).then(|| form.map.join(","))),

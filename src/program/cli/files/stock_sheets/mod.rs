@@ -1,4 +1,4 @@
-//! `pygmy receive`, `count`, `transfer` and `safety-stock`: book the units of files.
+//! `pygmy receive`, `count`, `transfer`, `safety-stock` and `minimum`: book the units of files.
 
 mod booking;
 mod evidence;
@@ -16,7 +16,7 @@ use crate::{
     api::{Location, StockReport, StockSheet, StockSheetLine},
     cli::{
         CommandError, CommandOutput, Exit,
-        args::{Correction, Count, Receive, SafetyStock, Sheet, Transfer},
+        args::{Correction, Count, Receive, Sheet, ShelfSetting, Transfer},
         no,
         prepare::person::{is_at_prompt, is_confirmed},
     },
@@ -126,8 +126,11 @@ pub(in crate::cli) async fn transfer(args: Transfer) -> Result<CommandOutput, Co
     }
 }
 
-pub(in crate::cli) async fn safety_stock(args: SafetyStock) -> Result<CommandOutput, CommandError> {
-    book(Job::new(Purpose::Safety, args.place.location), args.sheet).await
+pub(in crate::cli) async fn set(
+    purpose: Purpose,
+    args: ShelfSetting,
+) -> Result<CommandOutput, CommandError> {
+    book(Job::new(purpose, args.place.location), args.sheet).await
 }
 
 async fn locations(client: &Client) -> Result<Vec<Location>, ClientError> {

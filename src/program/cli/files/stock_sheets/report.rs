@@ -160,6 +160,7 @@ fn headline(report: &StockReport, Job { purpose, terms, .. }: &Job) -> String {
         }
         Purpose::Transfer => format!("{given} of {items} moved"),
         Purpose::Safety => format!("safety stock of {items} set{at}"),
+        Purpose::Minimum => format!("minimum of {items} set{at}"),
         Purpose::Delivery => format!("{received} of {items} received{at}"),
     };
     format!("{start}: {result}.")
