@@ -17,7 +17,8 @@ const axe = require("axe-core");
 /** Only a failing check waits this long. */
 const TIMEOUT_MS = 60_000;
 const DESKTOP = { width: 1366, height: 768 };
-const PHONE = { width: 390, height: 844 };
+export const LAPTOP = { width: 1280, height: 800 };
+export const PHONE = { width: 390, height: 844 };
 const NARROW = { width: 320, height: 700 };
 
 export const browser = isFirefox
@@ -26,7 +27,7 @@ export const browser = isFirefox
 /** Errors of scripts, and violations of the content security policy, in any window. */
 export const faults = [];
 
-async function newWindow(options) {
+export async function newWindow(options) {
   const page = await browser.newPage({
     viewport: DESKTOP,
     locale: "en-GB",
@@ -71,9 +72,15 @@ export async function api(method, path, body) {
   return JSON.parse(text);
 }
 
-/** Waits for the contents, because the last page stays until the script of the new one runs. */
+/**
+ * Waits for the contents, because the last page stays until the script of the new one runs. The
+ * location that an earlier step has chosen is forgotten.
+ */
 export async function open(page, path) {
   const { href } = new URL(`${origin}/ui/#${path}`);
+  if (page.url().startsWith(origin)) {
+    await page.evaluate(() => sessionStorage.removeItem("pygmy-location"));
+  }
   if (page.url() !== href) {
     await page.evaluate(() => document.querySelector("#page > div")?.classList.add("left"));
   }
@@ -85,7 +92,17 @@ export const see = (page, selector, hasText) =>
   page.locator(selector, { hasText }).first().waitFor();
 export const stat = (page, name, value) =>
   see(page, ".stats > div", new RegExp(`^${name}${value}$`));
-export const press = (scope, name) => scope.getByRole("button", { name }).first().press("Enter");
+
+/** Presses a button or follows a link, and first opens the menu that has it. */
+export async function press(scope, name, role = "button") {
+  const shown = scope.getByRole(role, { name });
+  const inMenu = scope.locator(".menu").getByRole(role, { name, includeHidden: true }).first();
+  await shown.or(inMenu).first().waitFor({ state: "attached" });
+  if (!(await shown.count())) await inMenu.locator("xpath=../../button").press("Enter");
+  await shown.first().press("Enter");
+}
+
+export const follow = (scope, name) => press(scope, name, "link");
 
 /**
  * Waits for the expected result of a write. On a busy machine any write can time out or meet an
@@ -194,6 +211,7 @@ export async function act(page, name, values, expected) {
 /** The store gets the requests to this address, and the page gets no reply. */
 export const loseReplies = (page, address) =>
   page.route(address, async (route) => {
+    if (/\/orders\/.*dry_run/.test(route.request().url())) return route.continue();
     await until(address, async () => (await route.fetch()).ok());
     await route.abort();
   });

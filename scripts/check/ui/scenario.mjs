@@ -3,9 +3,12 @@
 
 import assert from "node:assert/strict";
 import { browser, faults, isFirefox, page, phone, work } from "./browser.mjs";
+import { chainIsSetUp } from "./chain.mjs";
 import * as availability from "./steps/availability.mjs";
 import * as channels from "./steps/channels.mjs";
 import * as cluster from "./steps/cluster.mjs";
+import * as corrections from "./steps/corrections.mjs";
+import * as days from "./steps/days.mjs";
 import * as files from "./steps/files.mjs";
 import * as forms from "./steps/forms.mjs";
 import * as items from "./steps/items.mjs";
@@ -103,7 +106,7 @@ const STEPS = [
   items.reorderPointShowsLowStock,
   locations.onePlaceHasNoChoice,
   locations.goodsAreMoved,
-  locations.draftStaysAtItsBranch,
+  locations.draftMovesWithItsLocation,
   locations.itemShowsItsShelves,
   locations.ordersNameTheirLocation,
   locations.reservationsHaveNoLocation,
@@ -130,6 +133,28 @@ const STEPS = [
   availability.pastTransferAsksAboutCount,
   availability.countListsItemsToCountAgain,
   availability.unrelatedReplacementShowsReason,
+  chainIsSetUp,
+  corrections.pageKnowsTheBranches,
+  corrections.replacedTransferKeepsItsPaper,
+  corrections.orderStaysOrderAtOtherLocation,
+  corrections.forgottenDraftIsAQuestion,
+  corrections.receivedOrderLeadsToItsDelivery,
+  corrections.droppedLineIsAQuestion,
+  corrections.rebookedNoteHasItsFirstTime,
+  corrections.locationFollowsToTheItem,
+  corrections.shipmentAndRefundShowTheirEffect,
+  corrections.pendingWriteStaysInView,
+  corrections.unknownSkuNeedsAChoice,
+  corrections.scannedBarcodesStayApart,
+  corrections.noPartOfCountIsLost,
+  corrections.notesHaveNoWordsOfTheApi,
+  corrections.transferShowsBothEnds,
+  days.branchWorksAllDay,
+  days.officeWorksAllMorning,
+  days.eachTokenGetsWorkingPages,
+  days.refusedButtonsAreNotOffered,
+  layout.longTextsAreNotCutOff,
+  serving.outageIsOneBanner,
   serving.facadeServesPagesWithoutNodes,
 ];
 

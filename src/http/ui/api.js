@@ -1,6 +1,7 @@
 // Requests to the REST API of the server that served this page.
 
-import { isClerk, isConfined, setToken, token } from "./token.js";
+import { rememberTitles } from "./plain-words.js";
+import { isClerk, sees, setToken, token } from "./token.js";
 
 const TIMEOUT_MS = 20_000;
 export const KEY_FORGOTTEN = "idempotency_key_forgotten";
@@ -68,15 +69,20 @@ async function request(path, { secret = token?.secret, read = readJson, ...optio
   const named = response.headers.get("Pygmy-Cluster-Id") ?? cluster;
   const isStale = body?.code === KEY_FORGOTTEN || named !== cluster;
   [cluster, newestIndex] = [named, isStale ? index : Math.max(newestIndex, index)];
-  if (response.status === 401 && secret === token?.secret) setToken(null);
+  if (response.status === 401 && secret === token?.secret) setToken(null, { isRefused: true });
   const isRecorded = response.headers.get("Pygmy-Recorded") === "true";
   if (!response.ok) throw new Problem({ ...body, isRecorded });
+  rememberTitles(body);
   return body;
 }
 
 /** The name and the scopes of a token. */
 export const identify = (secret) =>
   request("/v1/identity", { secret, signal: AbortSignal.timeout(TIMEOUT_MS) });
+
+/** The token with its lasting secret, for the secret of a link. */
+export const exchangeLink = (secret) =>
+  request("/v1/sign-in", { secret, method: "POST", signal: AbortSignal.timeout(TIMEOUT_MS) });
 
 /** A reply as a file, with the name that the store gives it. */
 export function getFile(path) {
@@ -114,7 +120,7 @@ let level = 0;
 
 /** Whether a delivery can name its order. A clerk cannot read the level, so the store decides. */
 export async function hasNamedOrders(signal) {
-  if (isConfined()) return isClerk();
+  if (!sees.cluster()) return isClerk();
   // A level never falls.
   if (level < NAMED_ORDERS_LEVEL) level = (await get("/v1/cluster", {}, signal)).level;
   return level >= NAMED_ORDERS_LEVEL;
@@ -166,22 +172,25 @@ function attempts(send) {
 /** Each sale makes a new version, so movements, dated counts and catalog fields need none. */
 function needsVersion(method, path, body) {
   const [, kind] = /^\/v1\/(items|skus|orders|reservations)\//.exec(path) ?? [];
-  const isMovement = ["received", "damaged"].includes(body?.reason);
+  const isMovement = Boolean(body?.delta);
   if (kind === "items" && (isMovement || body?.happened_at)) return false;
   if (/\/(withheld|codes)(\?|$)/.test(path)) return false;
   const isPatch = kind === "items" && method === "PATCH";
   return isPatch ? "stock" in body || "on_hand" in body : Boolean(kind);
 }
 
-/** Returns a function that sends a write, only for the version of the object that was `shown`. */
+/**
+ * Returns a function that sends a write, only for the version of the object that was `shown`. Its
+ * `preview` sends a dry run, which only the changes of an order and the papers have.
+ */
 export function prepare(method, path, body, shown) {
   if (!shown && needsVersion(method, path, body)) {
     throw new Error(`${method} ${path} needs the version that its form showed; use askAbout.`);
   }
   const version = shown?.version;
   const type = method === "PATCH" ? "application/merge-patch+json" : "application/json";
-  return attempts((headers) =>
-    request(path, {
+  const send = (address, headers) =>
+    request(address, {
       method,
       headers: {
         ...headers,
@@ -190,7 +199,11 @@ export function prepare(method, path, body, shown) {
       },
       body: stringify(body),
       signal: AbortSignal.timeout(TIMEOUT_MS),
-    }),
+    });
+  const preview = () => send(url(path, { dry_run: true }), {});
+  return Object.assign(
+    attempts((headers) => send(path, headers)),
+    { preview },
   );
 }
 

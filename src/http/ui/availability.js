@@ -6,6 +6,7 @@ import { button, card, h, link } from "./dom.js";
 import { count, number, time } from "./format.js";
 import { dismissWithheld } from "./item-locations.js";
 import { titleOf } from "./locations.js";
+import { plain } from "./plain-words.js";
 import { countAt } from "./stock-actions.js";
 import { can, canAt } from "./token.js";
 
@@ -66,9 +67,7 @@ function promises({ units, reservations = [], orders = [] }) {
     return h("li", link(path, name), `: ${count(promised.units, "unit")}`);
   };
   const entries = [
-    ...reservations.map((one) =>
-      entry(url("/reservations", { reference: one.reference }), "Reservation", one),
-    ),
+    ...reservations.map((one) => entry(url("/reservations", { q: one.id }), "Reservation", one)),
     ...orders.map((one) => entry(`/orders/${one.id}`, "Order", one)),
   ];
   if (!entries.length) return null;
@@ -121,7 +120,7 @@ function deductionTerm(item, deduction) {
     `− ${number(units)}`,
     text,
     promises(deduction),
-    step && h("p.muted", step),
+    step && h("p.muted", plain(step)),
     countButtons(item, deduction),
     kind === "withheld" && (item.withheld_by ?? [undefined]).map((one) => dismissal(item, one)),
   );

@@ -28,7 +28,7 @@ export function startOf(date, daysLater = 0) {
 
 const monthOf = (time) => `${pad(time.getFullYear(), 4)}-${pad(time.getMonth() + 1, 2)}`;
 
-export const thisMonth = () => monthOf(new Date());
+export const thisMonth = () => today().slice(0, 7);
 export const isMonth = (text) => /^[1-9]\d{3}-(0[1-9]|1[0-2])$/.test(text);
 
 function addMonths(month, months) {
@@ -57,4 +57,13 @@ export function shift({ from, to }, direction) {
   if (from === whole.from && to === whole.to) return periodOf(addMonths(month, direction));
   const days = direction * lengthOf({ from, to });
   return { from: addDays(from, days), to: addDays(to, days) };
+}
+
+/** The date in the store's zone. */
+export const today = () => new Date().toLocaleDateString("sv", { timeZone: timeZone() });
+
+/** Monday to Sunday. */
+export function lastWeek() {
+  const sunday = addDays(today(), -(startOf(today()).getDay() || 7));
+  return { from: addDays(sunday, -6), to: sunday };
 }

@@ -1,7 +1,7 @@
 // The live list of items with its search and topics, which the shop and the stock page share.
 
 import { get, getMoney } from "./api.js";
-import { badge, empty, field, filters, h, patch, select, valuesOf } from "./dom.js";
+import { badge, empty, field, foldedFilters, h, patch, select, valuesOf } from "./dom.js";
 import { count, number, storeCurrency } from "./format.js";
 import { listing } from "./listing.js";
 import { findExactly, findItems } from "./search.js";
@@ -20,7 +20,7 @@ const LEVELS = {
   [LOW_STOCK]: `Below ${LOW_STOCK}`,
   1: "Sold out",
   reorder: "To reorder",
-  below_zero: "Below zero",
+  below_zero: "Needs a count",
 };
 
 export function availability({ available, active, track_stock, reorder_point = LOW_STOCK - 1 }) {
@@ -32,42 +32,40 @@ export function availability({ available, active, track_stock, reorder_point = L
 
 export function parametersOf({ available_below, refill_from, ...others }) {
   const parameters = { ...others, refill_from: others.location && refill_from };
+  // A search also finds what this location has never had, and so where else it lies.
+  if (others.q?.trim() && !available_below && !parameters.refill_from) parameters.location = "";
   return ["reorder", "below_zero"].includes(available_below)
     ? { ...parameters, [available_below]: true }
     : { ...parameters, available_below };
 }
-
-/** Nodes of earlier versions cannot sort by the available units, and list them by number. */
-const findSorted = (parameters, wanted, signal) =>
-  findItems(parameters, wanted, signal).catch((problem) => {
-    if (problem.status !== 400 || parameters.sort !== "available") throw problem;
-    return findItems({ ...parameters, sort: "" }, wanted, signal);
-  });
 
 /** The chosen topic stays an option without items, or the filter would be invisible. */
 function topicSelect(topics, chosen) {
   const options = new Map([["", "All"]]);
   for (const { topic, items } of topics) options.set(topic, `${topic} (${number(items)})`);
   if (chosen && !options.has(chosen)) options.set(chosen, `${chosen} (0)`);
-  return select("Topic", "topic", options, chosen);
+  return select("Category", "topic", options, chosen);
 }
 
 /** `render` gets the items, the currency, all topics and the filters. */
-export function catalog(context, render, furtherFilter) {
+export function catalog(context, render, [firstFilter, furtherFilter] = []) {
   const { query } = context;
   const topic = topicSelect([], query.get("topic"));
-  const form = filters(
+  const search = field("Search", "q", {
+    type: "search",
+    placeholder: "Title, SKU or number",
+    value: query.get("q"),
+    onkeydown,
+  });
+  const form = foldedFilters(
     () => restart(valuesOf(form)),
-    field("Search", "q", {
-      type: "search",
-      placeholder: "Title, topic, SKU or number",
-      value: query.get("q"),
-      onkeydown,
-    }),
-    topic,
-    furtherFilter,
-    select("Available", "available_below", LEVELS, query.get("available_below")),
-    select("Sort by", "sort", SORTS, query.get("sort")),
+    [search, firstFilter],
+    [
+      topic,
+      furtherFilter,
+      select("Available", "available_below", LEVELS, query.get("available_below")),
+      select("Sort by", "sort", SORTS, query.get("sort")),
+    ],
   );
   const results = h("div.stack");
   const summary = h("p.muted", { role: "status" });
@@ -82,7 +80,7 @@ export function catalog(context, render, furtherFilter) {
 
   const restart = listing(context, PAGE_ITEMS, { kinds: "item" }, async (wanted, more, signal) => {
     const [{ rows, hasMore }, { topics }, currency] = await Promise.all([
-      findSorted(parametersOf(valuesOf(form)), wanted, signal),
+      findItems(parametersOf(valuesOf(form)), wanted, signal),
       get("/v1/topics", {}, signal),
       getMoney(signal).then(storeCurrency),
     ]);

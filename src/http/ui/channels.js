@@ -43,8 +43,8 @@ const REFUSALS = [
   ["Token", tokenOf],
   ["Reason", (run) => [run.detail, h("p.muted", run.code)], "wide"],
   ["Requests", (run) => number(run.count), "right"],
-  ["First", (run) => time(run.first_at)],
-  ["Last", (run) => time(run.last_at)],
+  ["First", (run) => time(run.first_at), "wraps"],
+  ["Last", (run) => time(run.last_at), "wraps"],
 ];
 
 /** Why a code would not book the sales of a SKU. */
@@ -84,11 +84,11 @@ const SKUS = [
   ["Since", ({ first_at }) => time(first_at)],
   [
     "Actions",
-    ({ sku, token, item, case_of }) =>
+    ({ sku, token, item, case_of, allUnits }) =>
       can("stock") && [
         item === undefined &&
           case_of === undefined &&
-          button("Give it to an item", () => giveCode(sku, () => {}), { about: sku }),
+          button("Give it to an item", () => giveCode(sku, () => {}, allUnits), { about: sku }),
         button("Dismiss", () => dismiss(sku, token), { about: sku }),
       ],
     "actions",
@@ -108,6 +108,10 @@ export function page({ signal }) {
     const rows = channels.map((row) => ({ ...row, id: tokenOf(row) }));
     const refusals = entries(rows, "refusals", "code");
     const skus = entries(rows, "unknown_skus", "sku");
+    // A code books the sales of all tokens.
+    for (const same of Map.groupBy(skus, ({ sku }) => sku).values()) {
+      for (const row of same) row.allUnits = same.reduce((sum, one) => sum + one.units, 0);
+    }
     const overview = rows.length
       ? table("Channels", rows, usedColumns(rows, OVERVIEW))
       : empty(NONE);

@@ -7,7 +7,7 @@ import { badge, button, card, h, heading, patch, stats, table } from "./dom.js";
 import { downloadLink } from "./download.js";
 import { millis, number, signed, time } from "./format.js";
 import { poll } from "./live.js";
-import { can } from "./token.js";
+import { can, sees } from "./token.js";
 
 const POLL_MS = 250;
 /** After this time without a reply, the states of the members are shown as unknown. */
@@ -21,6 +21,7 @@ const TONES = {
   Learner: "good",
   Drained: "warn",
   Silent: "warn",
+  "No leader": "warn",
   Down: "bad",
   Unknown: "plain",
 };
@@ -31,6 +32,7 @@ function stateOf(member, cluster, flags) {
   if (!member.up) return "Down";
   if (member.last_heard_ms > SILENT_MS) return "Silent";
   if (member.name === cluster.leader) return "Leader";
+  if (!cluster.leader) return "No leader";
   if (member.drained) return "Drained";
   return member.kind === "voter" ? "Follower" : "Learner";
 }
@@ -89,7 +91,7 @@ const COLUMNS = [
   ["Round trip", (m) => ifKnown(m.round_trip_us, (us) => millis(us / 1000)), "right"],
   ["Clock offset", (m) => ifKnown(m.clock_offset_ms, (ms) => `${signed(ms)} ms`), "right"],
   ["Disk", (m) => m.disk && badge(m.disk, DISK_TONES[m.disk])],
-  ["Actions", actions, "right"],
+  ["Actions", actions, "actions"],
 ];
 
 function render(cluster, members, flags, events) {
@@ -116,7 +118,8 @@ function render(cluster, members, flags, events) {
       card("Replication", clusterMap(members)),
       h(
         "div.stack",
-        card("Flags of /heartbeat/", h("code", flags ? `{${flagMap.join(", ")}}` : "Unknown")),
+        sees.metrics() &&
+          card("Flags of /heartbeat/", h("code", flags ? `{${flagMap.join(", ")}}` : "Unknown")),
         card("Seen by this page", h("ol.timeline", { "aria-live": "polite" }, events.map(event))),
       ),
     ),
@@ -157,12 +160,12 @@ export function page({ signal }) {
     try {
       [cluster, flags] = await Promise.all([
         get("/v1/cluster", {}, limited),
-        get("/heartbeat/", {}, limited),
+        sees.metrics() ? get("/heartbeat/", {}, limited) : {},
       ]);
     } finally {
       if (cluster && !signal.aborted) show(flags);
     }
   });
-  const backup = can("admin") && downloadLink("Download a backup", "/v1/backup");
+  const backup = sees.backups() && downloadLink("Download a backup", "/v1/backup");
   return [heading("Cluster", "The members of the Raft group, live.", backup), view];
 }

@@ -3,20 +3,21 @@
 import { prepare } from "./api.js";
 import { ask } from "./dialog.js";
 import { field, h, patch } from "./dom.js";
-import { withSku } from "./format.js";
+import { count, number, withSku } from "./format.js";
 import { findItems } from "./search.js";
 
 const CHOICES_MAX = 8;
 
-/** `done` gets the item once it has the code. */
-export function giveCode(code, done) {
+/** `done` gets the item once it has the code. `soldUnits` wait for that, and are then booked. */
+export function giveCode(code, done, soldUnits) {
   const choices = h("div.stack");
   let search;
-  const choice = (item, place) =>
+  let items = [];
+  const choice = (item) =>
     h(
       "label.check",
       { key: item.id },
-      h("input", { type: "radio", name: "item", value: item.id, checked: !place, required: true }),
+      h("input", { type: "radio", name: "item", value: item.id, required: true }),
       withSku(item),
     );
   async function oninput({ target }) {
@@ -28,14 +29,22 @@ export function giveCode(code, done) {
     const found = q && (await findItems({ q }, CHOICES_MAX, signal).catch(() => null));
     if (signal.aborted) return;
     choices.replaceChildren();
-    patch(choices, found?.rows?.map(choice));
+    items = found?.rows ?? [];
+    patch(choices, items.map(choice));
     if (choices.children.length) target.setCustomValidity("");
+  }
+  function effect({ item: id }) {
+    const item = items.find((one) => String(one.id) === id);
+    const left = number(Math.max(0, item.available - soldUnits));
+    const sales = `${count(soldUnits, "sold unit")} will be booked, and this cannot be undone.`;
+    return `${sales} Available of “${item.title}”: ${number(item.available)} → ${left}`;
   }
   ask({
     action: "Add code",
     subject: code,
     hint: "Each scan of this code then means the chosen item, in all locations.",
     fields: [field("Find by title, SKU or number", "q", { required: true, oninput }), choices],
+    effect: soldUnits > 0 && effect,
     request: ({ item }) => prepare("POST", `/v1/items/${item}/codes`, { codes: [code] }),
     done: (item) => {
       done(item);

@@ -4,9 +4,10 @@ import { get, prepare } from "./api.js";
 import { button, field, h, patch, valuesOf } from "./dom.js";
 import { amountInput, fromCents } from "./format.js";
 import { reword } from "./refusal.js";
-import { notify, write } from "./write.js";
+import { notify, unsettledNames, write } from "./write.js";
 
 const UNITS = { type: "number", min: 1, max: 1e12, value: 1, required: true };
+const PENDING = "An earlier entry of this form has no result yet. Sending this one is a second.";
 
 /** An input for a number of units. */
 export const units = (label, name, attributes) => field(label, name, { ...UNITS, ...attributes });
@@ -39,7 +40,8 @@ function keepEntries(inputs, form) {
  * `state` of the subject and `fields`. With an `obstacle`, it shows that text and cannot be sent.
  *
  * `request` prepares the write from the values of the fields, of which empty ones are missing.
- * `done` and `explain` are those of `write`. After a refusal the form stays open.
+ * `done` and `explain` are those of `write`. After a refusal the form stays open. The optional
+ * `effect` gets the same values, and returns or promises what they would do to shelves and money.
  */
 export function ask(form) {
   const name = `${form.action}: ${form.subject}`;
@@ -49,18 +51,35 @@ export function ask(form) {
   const submit = h("button.primary", form.submitText ?? form.action);
   const close = button("Close", () => dialog.close());
   const buttons = h("div.row.end", close, submit);
-  const element = h("form.stack", { onsubmit }, contents, scans, result, buttons);
+  const effect = h("div.effect", { role: "status" });
+  const parts = [contents, effect, scans, result, buttons];
+  const element = h("form.stack", { onsubmit, oninput: showEffect }, parts);
   const dialog = h("dialog", { "aria-label": name, onclose: () => dialog.remove() }, element);
   let isSending = false;
+  let effects = 0;
+
+  const values = () =>
+    Object.fromEntries(Object.entries(valuesOf(element)).filter(([, value]) => value));
+
+  /** A failed preview shows nothing. The write itself then gets the refusal, with its reason. */
+  async function showEffect() {
+    const own = ++effects;
+    patch(effect);
+    if (!form.effect || form.obstacle || !element.checkValidity()) return;
+    const shown = await Promise.resolve(form.effect(values())).catch(() => null);
+    if (own === effects) patch(effect, shown && h("div.note.plain", shown));
+  }
 
   function render() {
     const { hint, state, fields, obstacle } = form;
-    const inputs = contents.querySelectorAll("input, [name$=location]");
+    const inputs = contents.querySelectorAll("input, select");
     const title = h("div", h("h2", name), h("p.muted", obstacle ? null : hint));
     contents.replaceChildren();
-    patch(contents, title, state, obstacle ? h("p.note.plain", obstacle) : fields);
+    const pending = unsettledNames().includes(name) && !isSending && h("p.note.warn", PENDING);
+    patch(contents, title, pending, state, obstacle ? h("p.note.plain", obstacle) : fields);
     keepEntries(inputs, element);
     submit.hidden = submit.disabled = Boolean(obstacle);
+    showEffect();
   }
 
   async function explain(problem) {
@@ -82,8 +101,7 @@ export function ask(form) {
   async function onsubmit(event) {
     event.preventDefault();
     if (isSending) return;
-    const given = Object.entries(valuesOf(element)).filter(([, value]) => value);
-    const send = form.request(Object.fromEntries(given));
+    const send = form.request(values());
     isSending = submit.ariaDisabled = true;
     patch(scans);
     patch(result, h("p.muted", "Sending…"));

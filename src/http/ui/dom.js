@@ -79,6 +79,28 @@ export function button(text, onclick, { about, primary } = {}) {
   return h(primary ? "button.primary" : "button", attributes, text);
 }
 
+let menus = 0;
+
+/** One button that opens a list of buttons and links. A single one of them stands for itself. */
+export function menu(text, entries, about) {
+  const all = nodes([entries]);
+  if (all.length < 2) return all[0] ?? null;
+  const id = `menu-${++menus}`;
+  const label = about && `Actions: ${about}`;
+  return h(
+    "span.menu",
+    h("button", { type: "button", popovertarget: id, "aria-label": label }, text),
+    h("div", { id, popover: true }, all),
+  );
+}
+
+// The menu closes first, so that a form gives the focus back to the menu's button.
+addEventListener(
+  "click",
+  ({ target }) => target.closest?.("[popover] :is(a, button)")?.closest("[popover]").hidePopover(),
+  { capture: true },
+);
+
 export const field = (label, name, attributes) =>
   h("label.field", label, h("input", { name, autocomplete: "off", ...attributes }));
 export const checkbox = (label, name, checked) =>
@@ -105,6 +127,24 @@ export const valuesOf = (form) => Object.fromEntries(new FormData(form));
 export const filters = (oninput, ...fields) =>
   h("form.filters", { oninput, onsubmit: () => false }, fields);
 
+/**
+ * The same with further fields, which a phone shows on request. One with a value is always shown,
+ * or the list would seem to lack rows.
+ */
+export function foldedFilters(oninput, fields, further) {
+  const folded = nodes([further]);
+  const toggle = () => (opener.ariaExpanded = String(form.classList.toggle("unfolded")));
+  const opener = h("button.unfold", { type: "button", "aria-expanded": "false" }, "Filters");
+  function mark() {
+    for (const one of folded) one.classList.toggle("folded", !one.control.value);
+  }
+  opener.onclick = toggle;
+  const form = filters(oninput, fields, opener, folded);
+  form.addEventListener("change", mark);
+  mark();
+  return form;
+}
+
 function terms(selector, values) {
   const shown = Object.entries(values).filter(([, value]) => isShown(value));
   return h(
@@ -117,12 +157,18 @@ function terms(selector, values) {
 export const stats = (values) => terms("dl.stats", values);
 export const facts = (values) => terms("dl.facts", values);
 
+/** The buttons of a row as its one menu. */
+function rowMenu(value) {
+  const entries = [...h("div", value).querySelectorAll("a, button")];
+  return menu("⋯", entries, entries[0]?.ariaLabel?.replace(/^[^:]*: /, "") ?? "this row");
+}
+
 /** A column is its title, a function from a row to its cell, and optionally a class. */
 export function table(label, rows, columns) {
   const head = columns.map(([title, , style]) => h("th", { scope: "col", class: style }, title));
   const cells = (row) =>
     columns.map(([title, cell, style = ""]) => {
-      const value = cell(row);
+      const value = style.includes("actions") ? rowMenu(cell(row)) : cell(row);
       const classes = isShown(value) ? style : `${style} missing`;
       const element = h("td", { class: classes, "data-title": title }, value ?? "–");
       if (element.matches(".clipped:not(.missing)")) element.title = element.textContent;

@@ -15,7 +15,7 @@ export const adviceIn = (reports, wanted) => {
 export const SPLIT =
   "Do not enter the same goods again. Those that were passed on from another location need only " +
   "their transfer, and the office can correct or move the first entry with “Replace” under " +
-  "“Papers”, or take it back there. Give further goods or a share a reference of their own.";
+  "“Stock history”, or take it back there. Give further goods or a share their own reference.";
 
 export const newGoodsBox = () =>
   checkbox("These goods are new, and not from another location", "new_goods");

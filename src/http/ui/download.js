@@ -2,6 +2,7 @@
 
 import { getFile } from "./api.js";
 import { h } from "./dom.js";
+import { isOutage } from "./outage.js";
 import { token } from "./token.js";
 import { notify } from "./write.js";
 
@@ -11,6 +12,10 @@ const SAVE_MS = 60_000;
 /** A link cannot send a token, so with one the page fetches the file first. */
 export function downloadLink(text, href) {
   async function onclick(event) {
+    if (isOutage()) {
+      event.preventDefault();
+      return notify("bad", `${text}: the store cannot send it now. Try again after the outage.`);
+    }
     if (!token) return;
     event.preventDefault();
     notify("good", `${text}: downloading…`);

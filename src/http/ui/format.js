@@ -12,7 +12,10 @@ function format(Format, options, value) {
 export const number = (value) => format(Intl.NumberFormat, { maximumFractionDigits: 2 }, value);
 export const signed = (value) => (value > 0 ? "+" : "") + number(value);
 export const count = (value, noun) => `${number(value)} ${noun}${value === 1 ? "" : "s"}`;
-/** The name of an item, or of a line of an order. */
+/**
+ * The name of an item, or of a line of an order.
+ * @param {{ title: string, sku?: string }} named
+ */
 export const withSku = ({ title, sku }) => (sku && sku !== title ? `${title} (${sku})` : title);
 export const millis = (value) => `${number(value)} ms`;
 

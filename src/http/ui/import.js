@@ -11,7 +11,7 @@ const rowColumns = (report) => [
   ["Number", (row) => row.id],
   ["SKU", (row) => row.sku],
   ["Title", (row) => row.title, "wide"],
-  ["Topic", (row) => row.topic],
+  ["Category", (row) => row.topic],
   ["Price", (row) => ("price_cents" in row ? money(row.price_cents, report) : null), "right"],
   ["On hand after import", (row) => row.stock, "right"],
 ];
@@ -27,7 +27,7 @@ const FIELDS = {
   id: "Number",
   sku: "SKU",
   title: "Title",
-  topic: "Topic",
+  topic: "Category",
   price: "Price",
   price_cents: "Price in cents",
   stock: "On hand",
@@ -178,7 +178,7 @@ export function importer(signal) {
     const create =
       report.refused > 0 &&
       advises(report, "without_topic") &&
-      button("Create new items without a topic", columns.allowNewItems);
+      button("Create new items without a category", columns.allowNewItems);
     show(warning || advice ? "warn" : "plain", message, report, [create, start]);
   }
 

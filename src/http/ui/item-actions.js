@@ -37,14 +37,17 @@ const taking = (path, { take }) => (take ? `${path}?take=true` : path);
 
 const fieldsOf = (item, currency, topics = []) => [
   field("Title", "title", { required: true, value: item.title }),
-  field("Topic", "topic", { required: true, value: item.topic, list: "topics" }),
+  field("Category", "topic", { required: true, value: item.topic, list: "topics" }),
   h(
     "datalist",
     { id: "topics" },
     topics.map(({ topic }) => h("option", { value: topic })),
   ),
   skuField(item),
-  field("Barcodes, with | between them (optional)", "codes", { value: codesOf(item) }),
+  field("Barcodes, with | between them (optional)", "codes", {
+    value: codesOf(item),
+    "data-takes-scans": true,
+  }),
   h(
     "div.pair",
     amount("Price", "price", currency, { required: true, cents: item.price_cents }),
@@ -99,6 +102,9 @@ function changes(
   return codes === codesOf(item) ? changed : { ...changed, codes: list.filter(Boolean) };
 }
 
+const firstStock = (units) =>
+  hasLocations() && units ? { stock_at: { [ownLocation()]: units } } : { stock: units };
+
 async function creationForm() {
   const [money, { topics }] = await Promise.all([getMoney(), get("/v1/topics")]);
   const currency = storeCurrency(money);
@@ -110,7 +116,7 @@ async function creationForm() {
     request: (values) =>
       prepare("POST", taking("/v1/items", values), {
         ...changes({}, values, currency),
-        stock: values.stock ? Number(values.stock) : undefined,
+        ...(values.stock && firstStock(Number(values.stock))),
       }),
     done: (item) => [named(item), ` is created, as item ${item.id}.`],
   };

@@ -4,7 +4,14 @@ import { prepare, url } from "./api.js";
 import { ask, units } from "./dialog.js";
 import { badge, button, card, h, link, table } from "./dom.js";
 import { count, number, withSku } from "./format.js";
-import { hasLocations, shelvesOf, titleOf } from "./locations.js";
+import {
+  hasLocations,
+  locationSelect,
+  ownLocation,
+  shelfOf,
+  shelvesOf,
+  titleOf,
+} from "./locations.js";
 import { putAside } from "./pickup.js";
 import { usedColumns } from "./source.js";
 import { can, canAt } from "./token.js";
@@ -21,6 +28,26 @@ function setSafetyStock(item, { location, safety_stock = 0 }) {
         lines: [{ item: BigInt(item.id), quantity: Number(quantity) }],
       }),
     done: ({ lines }) => `${titleOf(location)} keeps ${count(lines[0].quantity, "unit")} back.`,
+  });
+}
+
+export function setMinimum(item, place) {
+  const textOf = (name) => `${titleOf(name)} (minimum ${number(shelfOf(item, name).minimum ?? 0)})`;
+  ask({
+    action: "Set minimum",
+    subject: withSku(item),
+    hint: "With fewer units available, the location lists the item under “To refill”.",
+    fields: [
+      locationSelect("Location", place || ownLocation(), { textOf }),
+      units("Minimum (0 for none)", "quantity", { min: 0, value: null }),
+    ],
+    request: ({ quantity, location }) =>
+      prepare("POST", "/v1/minimums", {
+        location,
+        lines: [{ item: BigInt(item.id), quantity: Number(quantity) }],
+      }),
+    done: ({ lines: [{ location, quantity }] }) =>
+      `The minimum at ${titleOf(location)} is ${count(quantity, "unit")}.`,
   });
 }
 
@@ -44,7 +71,7 @@ export function stockByLocation(item) {
   const shelves = shelvesOf(item).map((shelf) => ({ ...shelf, id: shelf.location }));
   const name = ({ location, pooled }) => [
     link(url("/stock", { location }), titleOf(location)),
-    !pooled && [" ", badge("Not pooled")],
+    !pooled && [" ", badge("Not sold online")],
   ];
   function actions(shelf) {
     const about = titleOf(shelf.id);
@@ -62,9 +89,14 @@ export function stockByLocation(item) {
   const columns = usedColumns(shelves, [
     ["Location", name, "wide"],
     ["On hand", (shelf) => number(shelf.on_hand), "right"],
-    ["Unbooked", ({ unbooked }) => unbooked && badge(number(unbooked), "warn"), "right"],
+    [
+      "Sold beyond the books",
+      ({ unbooked }) => unbooked && badge(number(unbooked), "warn"),
+      "right",
+    ],
     ["Safety stock", ({ safety_stock }) => safety_stock && number(safety_stock), "right"],
-    ["Bound", promised, "right"],
+    ["Minimum", ({ minimum }) => minimum && number(minimum), "right"],
+    ["Put aside", promised, "right"],
     ["Available", (shelf) => "available" in shelf && number(shelf.available), "right"],
     ["Actions", actions, "actions"],
   ]);

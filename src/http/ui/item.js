@@ -21,16 +21,17 @@ import { money, number, signed, storeCurrency, time } from "./format.js";
 import { itemActions } from "./item-actions.js";
 import { stockByLocation } from "./item-locations.js";
 import { listing } from "./listing.js";
-import { shelfOf, titleOf } from "./locations.js";
+import { chosenLocation, shelfOf, titleOf } from "./locations.js";
+import { reasonOf } from "./reasons.js";
 import { reservationsOf, reserve } from "./reservations.js";
-import { buy } from "./shop.js";
+import { buy, isForSale } from "./shop.js";
 import { sourceColumns, sourceFilter, usedColumns } from "./source.js";
 import { stockActions } from "./stock-actions.js";
-import { can, canAt } from "./token.js";
+import { can, canAt, sees } from "./token.js";
 
 const PAGE_ROWS = 50;
 /** The ledger subtracts units when they are sold, and not when they are shipped. */
-const BALANCE = "On hand − committed";
+const BALANCE = "Unsold units";
 
 /** The sum of the ledger of the item, or of one of its shelves. */
 function balanceOf(item, location) {
@@ -52,6 +53,15 @@ function withBalance(item, rows, location) {
   });
 }
 
+/** The balance over the days on which the rows have happened, and not those of their booking. */
+function byTimeOfFact(item, rows, location) {
+  const timeOf = (row) => row.happened_at ?? row.at;
+  const isShown = (row) => "balance" in row && (location || row.reason !== "transfer");
+  const newestFirst = rows.filter(isShown).sort((a, b) => timeOf(b).localeCompare(timeOf(a)));
+  const dated = withBalance(item, newestFirst, location);
+  return dated.map((row) => [timeOf(row), row.balance]).reverse();
+}
+
 /** A chart of a value that holds until its next change. */
 function steps(name, changes, format) {
   const points = changes.map(([at, value]) => [Date.parse(at), value]);
@@ -60,13 +70,13 @@ function steps(name, changes, format) {
   return card(`${name} over time`, chart([{ name, points }], { format, isStepped: true }));
 }
 
-const reasonOf = ({ reason, delta, other_location: other }) =>
-  other ? `${reason} ${delta < 0 ? "to" : "from"} ${titleOf(other)}` : reason;
+const reasonCell = ({ reason, delta, other_location: other }) =>
+  other ? `${reason} ${delta < 0 ? "to" : "from"} ${titleOf(other)}` : reasonOf(reason);
 
 const ledgerTable = (rows, balanceName) =>
   table("Ledger", rows, [
-    ["Time", (row) => time(row.at), "wraps"],
-    ["Reason", reasonOf, "wraps"],
+    ["Booked", (row) => time(row.at), "wraps"],
+    ["Reason", reasonCell, "wraps"],
     ...usedColumns(rows, [
       ["Counted", (row) => ("counted" in row ? number(row.counted) : null), "right"],
       ["Change", (row) => signed(row.delta), "right"],
@@ -98,7 +108,7 @@ export function page(context) {
     ledgerCard.hidden ||= !item;
     if (!item) return patch(view, heading(`Item ${id}`, "This item does not exist."));
     const [ledger, history, currency, reservations, sum] = await Promise.all([
-      can("read") ? list(`${path}/ledger`, "rows", chosen(), wanted, signal) : { rows: [] },
+      sees.books() ? list(`${path}/ledger`, "rows", chosen(), wanted, signal) : { rows: [] },
       get(`${path}/prices`, {}, signal),
       getMoney(signal).then(storeCurrency),
       reservationsOf(item, signal),
@@ -106,16 +116,13 @@ export function page(context) {
     ]);
     const { location, ...others } = chosen();
     const hasBalance = !location || "locations" in item;
-    const isWhole = can("read") && hasBalance && !Object.values(others).some(Boolean);
+    const isWhole = sees.books() && hasBalance && !Object.values(others).some(Boolean);
     const name = location ? `Units at ${titleOf(location)}` : BALANCE;
     const rows = isWhole ? withBalance(item, ledger.rows, location) : ledger.rows;
     const amount = (cents) => money(cents, currency);
     const ifKnown = (cents) => (Number.isInteger(cents) ? amount(cents) : null);
-    const isForSale = item.active !== false;
-    const balances = rows
-      .filter((row) => "balance" in row && (location || row.reason !== "transfer"))
-      .map((row) => [row.at, row.balance])
-      .reverse();
+    const balances = byTimeOfFact(item, rows, location);
+    const place = location || chosenLocation();
     const prices = history.prices.map((price) => [price.from, price.price_cents]);
     patch(
       view,
@@ -123,10 +130,10 @@ export function page(context) {
         item.title,
         [
           [item.topic, `Item ${id}`, item.sku].filter(Boolean).join(" · "),
-          !isForSale && [" ", availability(item)],
+          item.active === false && [" ", availability(item)],
         ],
         itemActions(item, currency),
-        isForSale &&
+        isForSale(item) &&
           can("order") && [
             button("Reserve", () => reserve(item, currency)),
             button("Buy", () => buy(item, currency), { primary: true }),
@@ -145,7 +152,7 @@ export function page(context) {
         "Reorder point": item.reorder_point,
         Incoming: item.incoming,
       }),
-      canAt("stock") && h("div.row", stockActions(item, currency, location)),
+      canAt("stock") && h("div.row", stockActions(item, currency, place)),
       sum,
       stockByLocation(item),
       h("div.columns", isWhole && steps(name, balances, number), steps("Price", prices, amount)),
@@ -156,7 +163,7 @@ export function page(context) {
     );
     source.reveal(rows);
     patch(movements, ledgerTable(rows, name), ledger.hasMore && more);
-    ledgerCard.hidden = !can("read");
+    ledgerCard.hidden = !sees.books();
   });
   return [view, ledgerCard];
 }

@@ -1,8 +1,8 @@
 // Keeps a page up to date, and says so when it is not.
 
 import { get } from "./api.js";
-import { h, patch } from "./dom.js";
-import { isConfined } from "./token.js";
+import { showConnection } from "./outage.js";
+import { can } from "./token.js";
 
 /** The shortest time between two updates that changes of the store cause. */
 const THROTTLE_MS = 400;
@@ -17,16 +17,6 @@ const LONG_POLL_MS = 1000;
  */
 const RELOAD_MS = 10_000;
 const CHANGES_MAX = 200;
-
-/** Shows why the page is not up to date, or with null that it is. */
-export function showConnection(problem) {
-  const isInvalid = [400, 422].includes(problem?.status);
-  const prefix = isInvalid ? "" : "This page is not up to date, and keeps trying. ";
-  patch(
-    document.querySelector("#connection"),
-    problem && h("p.note.warn", prefix, problem.message),
-  );
-}
 
 const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
 
@@ -64,14 +54,14 @@ export function poll(page, pauseMs, step) {
  * thousands of changes a second.
  */
 export function follow(page, { kinds, isShown = () => true }, load) {
-  if (isConfined()) return poll(page, NO_FEED_MS, load);
+  if (!can("read")) return poll(page, NO_FEED_MS, load);
   const query = { kinds: `${kinds},policy`, limit: CHANGES_MAX, wait_ms: LONG_POLL_MS };
   return poll(page, THROTTLE_MS, async (signal) => {
     // The position is read first, so that no change during `load` is missed.
     let { next_after: after } = await get("/v1/changes", {}, signal);
     await load(signal);
     showConnection(null);
-    for (const end = performance.now() + RELOAD_MS; performance.now() < end; ) {
+    for (const end = performance.now() + RELOAD_MS; performance.now() < end;) {
       const { changes, next_after } = await get("/v1/changes", { ...query, after }, signal);
       if (changes.some((change) => change.kind === "policy" || isShown(change))) break;
       if (next_after !== after) await sleep(THROTTLE_MS);

@@ -2,9 +2,10 @@
 
 import { get } from "./api.js";
 import { select } from "./dom.js";
-import { token } from "./token.js";
+import { isClerk, token } from "./token.js";
 
 export const MAIN = "main";
+const CHOSEN_KEY = "pygmy-location";
 const RETRY_MS = 1000;
 /** The title of each location by its name. Empty in a store with one place. */
 let titles = new Map();
@@ -30,8 +31,33 @@ export async function loadLocations(signal) {
 export const hasLocations = () => titles.size > 0;
 export const locationNames = () => [...titles.keys()];
 export const titleOf = (name) => titles.get(name) ?? name;
+
+/** The location that the Stock page shows; empty for all. It follows to the other pages. */
+export function chosenLocation() {
+  let chosen = null;
+  try {
+    chosen = sessionStorage.getItem(CHOSEN_KEY);
+  } catch {
+    // The browser blocks storage, so each page begins with the token's location.
+  }
+  const name = chosen ?? token?.location ?? "";
+  return titles.has(name) ? name : "";
+}
+
+export function chooseLocation(name) {
+  try {
+    sessionStorage.setItem(CHOSEN_KEY, name);
+  } catch {
+    // See above.
+  }
+}
+
 /** Where a fact is booked unless the clerk chooses. Undefined in a store with one place. */
-export const ownLocation = () => token?.location ?? (hasLocations() ? MAIN : undefined);
+export const ownLocation = () =>
+  (!isClerk() && chosenLocation()) || (token?.location ?? (hasLocations() ? MAIN : undefined));
+
+/** The words that name a location in a result; none in a store with one place. */
+export const atLocation = (name = MAIN) => (hasLocations() ? ` at ${titleOf(name)}` : "");
 
 export const shelvesOf = (item) =>
   item.locations ?? [
@@ -45,18 +71,26 @@ export const onHandAt = (item, name) => (name ? shelfOf(item, name).on_hand : it
 /** The units that a location can promise. */
 export const availableAt = (item, name) => shelfOf(item, name).available ?? 0;
 
-/** `none` is the text of an option for no location, and `textOf` returns that of the others. */
-export function locationSelect(label, chosen, { name = "location", none, textOf = titleOf } = {}) {
+/**
+ * `none` is the text of an option for no location, and `textOf` returns that of the others. With
+ * `isOwn`, a clerk is offered only the location of the token.
+ */
+export function locationSelect(label, chosen, options = {}) {
+  const { name = "location", none, textOf = titleOf, isOwn, required = false } = options;
   if (!hasLocations()) return null;
-  const options = new Map(none && [["", none]]);
+  if (isOwn && isClerk()) return select(label, name, { [token.location]: textOf(token.location) });
+  const texts = new Map(none && [["", none]]);
   // A removed location stays an option, or the field would show another one than the page uses.
-  for (const one of [...titles.keys(), chosen].filter(Boolean)) options.set(one, textOf(one));
-  return select(label, name, options, chosen);
+  for (const one of [...titles.keys(), chosen].filter(Boolean)) texts.set(one, textOf(one));
+  const element = select(label, name, texts, chosen);
+  element.control.required = required;
+  return element;
 }
 
+/** The filter of what a clerk sees only at the own location. */
 export const locationFilter = (query) =>
-  locationSelect("Location", query.get("location"), { none: "All" });
+  locationSelect("Location", query.get("location"), { none: "All", isOwn: true });
 
 /** For goods that leave. The store takes them from any location only if the token has none. */
 export const originSelect = (label) =>
-  locationSelect(label, token?.location, { none: token?.location ? null : "Any" });
+  locationSelect(label, token?.location, { none: token?.location ? null : "Any", isOwn: true });

@@ -46,7 +46,7 @@ macro_rules! files {
     };
 }
 
-static FILES: [File; 64] = files![
+static FILES: [File; 76] = files![
     "index.html",
     "icon.svg",
     "style.css",
@@ -111,6 +111,18 @@ static FILES: [File; 64] = files![
     "cluster.js",
     "cluster-map.js",
     "numbers.js",
+    "devices.js",
+    "losses.js",
+    "order-effect.js",
+    "order-name.js",
+    "outage.js",
+    "period.js",
+    "pick-list.js",
+    "plain-words.js",
+    "reasons.js",
+    "sheet-entry.js",
+    "sheet-kinds.js",
+    "sheet-start.js",
 ];
 
 /// The reply to a `GET` of `/ui` or a path below it.

@@ -19,9 +19,10 @@ import {
 import { fromCents, money, storeCurrency, toCents } from "./format.js";
 import { poll } from "./live.js";
 import { originSelect } from "./locations.js";
+import { pickupSelect } from "./pickup.js";
 import { reword } from "./refusal.js";
 import { takeScans } from "./scanner.js";
-import { findExactly, findItems } from "./search.js";
+import { findItems, findOne } from "./search.js";
 import { placed } from "./shop.js";
 import { notify, write } from "./write.js";
 
@@ -76,6 +77,7 @@ function orderBody(lines, details, currency) {
     tax_included: tax ? Boolean(included) : undefined,
     ...(kind && { already_sold: true, handed_over: kind === "handed" }),
     location: (kind === "handed" && valuesOf(details).location) || undefined,
+    pickup_location: (kind !== "handed" && valuesOf(details).pickup_location) || undefined,
   };
   const goods = body.lines.reduce((sum, line) => sum + lineTotal(line), 0n);
   const added = big(body.shipping_cents) + (included ? 0n : big(body.tax_cents));
@@ -88,6 +90,7 @@ function createDraft(currency, status) {
   const list = h("div");
   const sums = h("div.sums", { role: "status" });
   const origin = originSelect("Handed over at");
+  const pickup = pickupSelect("To collect at", "", "Nowhere: it is sent");
   const details = h(
     "form.stack",
     { onsubmit: () => false },
@@ -101,6 +104,7 @@ function createDraft(currency, status) {
     ),
     select("Kind of sale", "kind", KINDS),
     origin,
+    pickup,
   );
   const submit = button("Place order", place, { primary: true });
   const element = h(
@@ -114,6 +118,7 @@ function createDraft(currency, status) {
 
   function update() {
     if (origin) origin.hidden = valuesOf(details).kind !== "handed";
+    if (pickup) pickup.hidden = !origin.hidden;
     const show = (form, cents) => (form.checkValidity() ? money(cents(), currency) : "–");
     for (const line of lines) {
       patch(
@@ -229,12 +234,9 @@ export function page({ signal }) {
   /** Adds the item with a typed SKU or number, or else the only one with these words. */
   function addCode(code) {
     const step = async () => {
-      const [exact] = await findExactly(code, signal);
-      const { rows } = exact ? { rows: [exact] } : await findItems({ q: code }, 2, signal);
-      if (!rows.length) throw new Error("No item matches.");
-      if (rows.length > 1) throw new Error("Several items match. Choose one from the list.");
-      add(rows[0]);
-      if (rows[0].sku !== code) notify("good", `“${rows[0].title}” is added for “${code}”.`);
+      const item = await findOne(code, signal);
+      add(item);
+      if (item.sku !== code) notify("good", `“${item.title}” is added for “${code}”.`);
     };
     enqueue(code, step);
   }

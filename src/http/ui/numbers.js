@@ -1,13 +1,16 @@
 // Orders and requests a second, and latency percentiles, for the last hour.
 
-import { get } from "./api.js";
+import { get, storeTime } from "./api.js";
 import { chart } from "./chart.js";
 import { card, filters, h, heading, patch, select, stats, valuesOf } from "./dom.js";
 import { millis, number } from "./format.js";
 import { poll } from "./live.js";
+import { isOutage } from "./outage.js";
 
 /** The interval of the server's samples. */
 const SAMPLE_MS = 5000;
+/** An older sample says nothing about now. A store without a leader takes none. */
+const CURRENT_MS = 3 * SAMPLE_MS;
 const HOUR_MS = 3_600_000;
 const PERIODS = { 5: "5 minutes", 15: "15 minutes", 60: "1 hour" };
 
@@ -31,7 +34,8 @@ function series(name, samples, field) {
 
 function render(orders, requests) {
   const last = (samples, field, format) => {
-    const value = samples.at(-1)?.[field] ?? null;
+    const isCurrent = !isOutage() && samples.at(-1)?.at > storeTime() - CURRENT_MS;
+    const value = isCurrent ? samples.at(-1)[field] : null;
     return value === null ? "–" : format(value);
   };
   const gapMs = 2 * SAMPLE_MS;
@@ -60,6 +64,7 @@ export function page({ signal }) {
     patch(view, render(newest(orders, ms), newest(requests, ms)));
   }
 
+  document.addEventListener("outage", show, { signal });
   poll(signal, SAMPLE_MS / 2, async (signal) => {
     // A facade has its requests also while the nodes are down.
     requests = timed(await get("/v1/metrics/requests", {}, signal));
@@ -68,7 +73,7 @@ export function page({ signal }) {
     show();
   });
   return [
-    heading("Numbers", `Orders of the whole store, and requests to ${location.host}.`, form),
+    heading("Performance", `Orders of the whole store, and requests to ${location.host}.`, form),
     view,
   ];
 }

@@ -1,15 +1,21 @@
 // What the forms of an order share.
 
 import { askAbout, units } from "./dialog.js";
+import { effectOf } from "./order-effect.js";
+import { orderName } from "./order-name.js";
 import { timeline } from "./order-timeline.js";
 
-/** Each form shows the history, in which a clerk sees what a colleague has done. */
+/**
+ * Each form shows the history, in which a clerk sees what a colleague has done. One that
+ * `hasPreview` also shows its effect.
+ */
 export const openForm = ({ id }, formOf) =>
-  askAbout("order", id, async (order, change) => ({
-    subject: `order ${id}`,
-    state: timeline(order),
-    ...(await formOf(order, change)),
-  }));
+  askAbout("order", id, async (order, change) => {
+    const form = await formOf(order, change);
+    const effect = form.hasPreview && effectOf(order, form.request);
+    const subject = orderName(order).replace("Order", "order");
+    return { subject, state: timeline(order), effect, ...form };
+  });
 
 /** An input for units of a line, which is named by its position. */
 export const lineInput = ({ title, sku }, position, attributes) =>

@@ -43,6 +43,7 @@ export function swapForm(order, change) {
   return {
     action: "Add or swap",
     submitText: "Save",
+    hasPreview: true,
     hint: "A swap keeps the discount and the tax of the removed units. The store moves no money.",
     obstacle: order.status !== "placed" && "The order is cancelled.",
     fields: [

@@ -2,6 +2,8 @@
 
 import { h } from "./dom.js";
 import { money, time, withSku } from "./format.js";
+import { atLocation } from "./locations.js";
+import { fromLocations } from "./order-effect.js";
 import { sourceOf } from "./source.js";
 
 /** A text for each line of a shipment, a return or a refund. */
@@ -11,8 +13,8 @@ export const describeUnits = (order, lines = []) =>
     return `${quantity} × ${withSku(sold)}`;
   });
 
-/** The optional `actionOf` returns a button for a shipment. */
-export function timeline(order, actionOf) {
+/** The optional `actionOf` returns a button for a shipment. A channel order has its `parcels`. */
+export function timeline(order, actionOf, parcels = { shipped: [], returned: [] }) {
   const event = (at, title, details, action) =>
     h(
       "li",
@@ -24,9 +26,16 @@ export function timeline(order, actionOf) {
     );
   const refund = (cents) => cents !== undefined && `refund ${money(cents, order)}`;
   const parcel = (one) => [describeUnits(order, one.lines), one.reference];
-  const shipped = (one) => [parcel(one), sourceOf(one)];
+  const shipped = (one) => [parcel(one), sourceOf(one), !one.location && fromLocations(one).trim()];
+  const reported = (title) => (one) => [
+    one.at,
+    title + atLocation(one.location),
+    [describeUnits(order, one.lines)],
+  ];
   const { shipments = [], shipments_taken_back: takenBack = [], returns = [] } = order;
   const later = [
+    ...parcels.shipped.map(reported("Left the shelf")),
+    ...parcels.returned.map(reported("Back on the shelf")),
     ...takenBack.flatMap((one) => [
       [one.shipped_at, "Shipped", shipped(one)],
       [one.taken_back_at, "Shipment taken back", parcel(one)],
@@ -64,10 +73,11 @@ export function timeline(order, actionOf) {
   later.sort(([a], [b]) => Date.parse(a) - Date.parse(b));
   return h(
     "ol.timeline",
-    event(order.placed_at, "Placed", [
+    event(order.happened_at ?? order.placed_at, order.happened_at ? "Sold" : "Placed", [
       order.reservation && `From reservation ${order.reservation}`,
       order.already_sold && "Recorded after the sale",
-      sourceOf(order),
+      order.happened_at && `booked ${time(order.placed_at)}`,
+      sourceOf({ ...order, happened_at: null }),
     ]),
     later.map((parts) => event(...parts)),
   );

@@ -1,30 +1,36 @@
 // One order with its lines, amounts and history.
 
-import { find } from "./api.js";
+import { find, get } from "./api.js";
 import { badge, card, facts, h, heading, link, patch, table } from "./dom.js";
 import { money, number } from "./format.js";
 import { follow } from "./live.js";
 import { titleOf } from "./locations.js";
 import { orderActions, paid, returnButton, takeBackButton } from "./order-actions.js";
+import { isNamedByShop, orderName } from "./order-name.js";
 import { timeline } from "./order-timeline.js";
 import { kept, uncancelled } from "./order-units.js";
 import { moveButton } from "./pickup.js";
 import { isConfined } from "./token.js";
 
+const OF_CHANNEL =
+  "Ship, hand over or change this order in the system that has sold it. It then reports that.";
+
 function state(order) {
   if (order.status === "cancelled") return badge("Cancelled", "bad");
   if (order.unknown_skus) return badge("Unknown SKU", "warn");
-  if (!order.lines.some(uncancelled)) return badge("All units cancelled", "bad");
+  if (!order.lines.some(uncancelled)) {
+    return badge(order.stock_only ? "Cancelled" : "All units cancelled", "bad");
+  }
   const at = order.pickup_location ? ` at ${titleOf(order.pickup_location)}` : "";
   if (order.fulfillment === "waiting") return badge(`Waiting for stock${at}`, "warn");
   if (order.fulfillment === "ready" && at) return badge(`To collect${at}`, "good");
-  // It is no work for this office, so "To ship" does not count it.
-  if (order.fulfillment === "ready" && order.stock_only) return badge("Its shop ships it");
   if (order.fulfillment === "ready") return badge("Ready to ship", "good");
   if (order.lines.some((line) => line.returned)) {
     return badge(order.lines.some(kept) ? "Partly returned" : "Returned", "warn");
   }
-  return badge(order.fulfillment === "shipped" ? "Shipped" : "Placed", "good");
+  if (order.fulfillment !== "shipped") return badge(order.already_sold ? "Sold" : "Placed", "good");
+  if (order.pickup_location) return badge("Collected", "good");
+  return badge(order.already_sold && !order.shipments ? "Sold" : "Shipped", "good");
 }
 
 const isPartlyCancelled = ({ status, lines }) =>
@@ -52,7 +58,7 @@ const name = ({ item, title, sku }) => [
   sku && h("p.muted", sku),
 ];
 
-function render(order) {
+function render(order, parcels) {
   const actions = orderActions(order);
   const amount = (cents) => amountOf(order, cents);
   const unlessZero = (cents) => (cents ? amount(cents) : null);
@@ -60,8 +66,8 @@ function render(order) {
   const ifUsed = (name, key) =>
     order.lines.some((line) => line[key]) ? [[name, (line) => line[key], "right"]] : [];
   return [
-    heading(`Order ${order.id}`, status(order), moveButton(order), actions),
-    order.stock_only && h("p.note.plain", "Change this order in the system that has sold it."),
+    heading(orderName(order), status(order), moveButton(order), actions),
+    order.stock_only && h("p.note.plain", OF_CHANNEL),
     order.unknown_skus && unknownNote(order.unknown_skus),
     card(
       "Lines",
@@ -81,12 +87,13 @@ function render(order) {
     ),
     h(
       "div.columns",
-      card("History", timeline(order, takeBackButton)),
+      card("History", timeline(order, takeBackButton, parcels)),
       card(
         "Details",
         facts({
           Customer: order.customer,
           Reference: order.reference,
+          "Number in Pygmy": isNamedByShop(order) && order.id,
           Channel: order.channel,
           Location: titleOf(order.location),
           Label: order.label,
@@ -110,7 +117,8 @@ export function page({ id, signal }) {
   follow(signal, changes, async (signal) => {
     const order = await find(`/v1/orders/${id}`, signal);
     if (!order) return patch(view, heading(`Order ${id}`, "This order does not exist."));
-    patch(view, render(order));
+    const parcels = order.stock_only && (await get(`/v1/orders/${id}/parcels`, {}, signal));
+    patch(view, render(order, parcels || undefined));
   });
   return view;
 }

@@ -2,18 +2,32 @@
 
 import { hasNamedOrders, list, prepare, url } from "./api.js";
 import { ask, askAfter } from "./dialog.js";
-import { badge, button, card, h, heading, link, linkButton, patch, table } from "./dom.js";
+import {
+  badge,
+  button,
+  card,
+  field,
+  filters,
+  h,
+  heading,
+  link,
+  linkButton,
+  patch,
+  select,
+  table,
+  valuesOf,
+} from "./dom.js";
 import { adviceIn, newGoodsBox, newGoodsOf } from "./doubled.js";
 import { downloadLink } from "./download.js";
-import { count, number, time } from "./format.js";
+import { count, number, signed, time } from "./format.js";
 import { listing } from "./listing.js";
-import { hasLocations, titleOf } from "./locations.js";
+import { hasLocations, locationFilter, titleOf } from "./locations.js";
 import { releaseButton } from "./release.js";
 import { describe } from "./sheet-report.js";
 import { inSequence, paged } from "./sheet-steps.js";
 import { usedColumns } from "./source.js";
 import { countAt } from "./stock-actions.js";
-import { can, canAt } from "./token.js";
+import { can, canAt, isClerk } from "./token.js";
 
 const PAGE_ROWS = 20;
 const OPEN_MAX = 1000;
@@ -27,12 +41,25 @@ const CHANGES = {
   kinds: "item",
   isShown: ({ event }) => ["stock_changed", "edited", "deleted"].includes(event),
 };
-const TONES = { booked: "good", undone: "plain" };
+const STATES = {
+  booked: ["Booked", "good"],
+  undone: ["Undone", "plain"],
+  expected: ["On order", "warn"],
+  open: ["In progress", "warn"],
+  booking: ["Partly booked", "warn"],
+};
+const SHOWN = { "": "Deliveries", true: "Purchase orders" };
+const SHOWN_LINES_MAX = 500;
 const DISCARD = "Its parts are lost, and the stock stays as it is.";
 const CLOSE = "What has arrived stays, and the rest is no longer incoming.";
 
 const titles = (names) => hasLocations() && names?.map(titleOf).join(", ");
 const units = (name) => (row) => row[name] && number(row[name]);
+
+function stateOf({ status, is_order, elsewhere }) {
+  if (elsewhere) return badge(`Moved to ${titles(elsewhere)}`);
+  return is_order && status === "booked" ? badge("Received", "good") : badge(...STATES[status]);
+}
 
 /** A form that shows a `hint`, or else what its request would change. */
 async function formOf(id, action, body, hint) {
@@ -59,8 +86,10 @@ async function formOf(id, action, body, hint) {
     done: ({ lines, release }) => {
       const moved = lines.filter(({ status }) => status === "recount");
       const names = moved.map(({ sku, title }) => sku ?? title).join(", ");
+      const places = [...new Set([body.location, ...lines.map((line) => line.location)])];
+      const where = hasLocations() && places.some(Boolean) && titles(places.filter(Boolean));
       return [
-        `${action}: “${body.reference}” is done.`,
+        `${action}: “${body.reference}” is done${where ? ` at ${where}` : ""}.`,
         names && ` Count again: ${names}.`,
         release && [" Some units are withheld. ", release],
       ];
@@ -69,7 +98,7 @@ async function formOf(id, action, body, hint) {
 }
 
 function actions(id, paper, canNameOrder) {
-  const { reference, status, locations, to } = paper;
+  const { reference, status, locations, to, is_order, order, elsewhere } = paper;
   const step = (action, body, hint) =>
     button(action, () => askAfter(formOf(id, action, { reference, ...body }, hint)));
   const sheet = (text, parameters) => {
@@ -90,9 +119,11 @@ function actions(id, paper, canNameOrder) {
       step("Finish as a full count", { location, finish: true, full: true }),
     ];
   }
+  // The units of an order are corrected in the deliveries that have brought them.
+  if (elsewhere || (is_order && status !== "expected")) return null;
   if (status !== "expected") {
     return [
-      sheet("Replace", { steps: "replace" }),
+      sheet("Replace", { steps: "replace", order, fill: true }),
       status === "booked" && step("Undo", { undo: true }),
     ];
   }
@@ -102,7 +133,7 @@ function actions(id, paper, canNameOrder) {
     : { reference: `${reference}/${new Date().toLocaleString("sv")}` };
   return [
     sheet("Receive", arrival),
-    sheet("Replace the order", { steps: "expected replace" }),
+    sheet("Replace the order", { steps: "expected replace", fill: true }),
     step("Close short", { expected: true, undo: true }, CLOSE),
   ];
 }
@@ -130,6 +161,8 @@ function recountList(lines) {
   ];
 }
 
+const paperLink = (id, reference) => link(url(`/${id}`, { reference }), reference);
+
 function details(id, paper, canNameOrder) {
   const { reference, parts, lines, recount } = paper;
   const discard = ({ name, location }) => {
@@ -153,13 +186,26 @@ function details(id, paper, canNameOrder) {
     ["Expected", units("expected"), "right"],
     [KINDS[id].unitsLabel, (line) => number(line.quantity), "right"],
     ["Short", short, "right"],
+    ["Difference", ({ difference }) => difference && h("strong", signed(difference)), "right"],
   ];
+  const shown = lines?.slice(0, SHOWN_LINES_MAX);
+  const others = lines?.length - shown?.length;
+  const related = (text, names) =>
+    names &&
+    h(
+      "p",
+      text,
+      names.map((name, at) => [at > 0 && ", ", paperLink(id, name)]),
+    );
   return card(
     `${reference}: ${count(paper.units, "unit")} of ${count(paper.items, "item")}`,
     h("div.row", actions(id, paper, canNameOrder)),
+    related("For the order ", paper.order && [paper.order]),
+    related("Received with ", paper.deliveries),
     recount?.length > 0 && recountList(recount),
     parts && table("Parts", parts, partColumns),
-    lines && table("Lines", lines, usedColumns(lines, lineColumns)),
+    shown && table("Lines", shown, usedColumns(shown, lineColumns)),
+    others > 0 && h("p.muted", `Not listed: ${count(others, "further line")}.`),
   );
 }
 
@@ -169,9 +215,10 @@ function overview(id, papers, location) {
     url(`/${id}`, { reference, location: parts && hasLocations() ? parts[0].location : location });
   const columns = [
     ["Reference", (paper) => link(address(paper), paper.reference), "wide"],
-    ["Status", ({ status }) => badge(status, TONES[status] ?? "warn")],
-    ["Time", (paper) => paper.happened_at && time(paper.happened_at)],
-    ["Location", (paper) => titles(paper.locations)],
+    ["Status", stateOf],
+    ["Order", ({ order }) => order && paperLink(id, order), "wraps"],
+    ["Time", (paper) => paper.happened_at && time(paper.happened_at), "wraps"],
+    ["Location", (paper) => titles(paper.locations), "wraps"],
     ["To", (paper) => titles(paper.to)],
     ["Items", (paper) => number(paper.items), "right"],
     ["Units", (paper) => number(paper.units), "right"],
@@ -184,27 +231,41 @@ function overview(id, papers, location) {
 
 export function page(context) {
   const { id, query } = context;
-  const [reference, location] = ["reference", "location"].map((name) => query.get(name));
+  const reference = query.get("reference");
+  const form = filters(
+    () => restart(valuesOf(form)),
+    field("Find", "q", { type: "search", placeholder: "Reference", value: query.get("q") }),
+    locationFilter(query),
+    id === "deliveries" && select("Show", "orders", SHOWN, query.get("orders")),
+  );
+  form.hidden = Boolean(reference);
   const view = h("div.stack");
-  listing(context, PAGE_ROWS, CHANGES, async (wanted, more, signal) => {
+  const restart = listing(context, PAGE_ROWS, CHANGES, async (wanted, more, signal) => {
+    const { q, orders, location: chosen } = valuesOf(form);
+    const location = isClerk() ? null : chosen;
     const read = (filter, most) =>
-      list(`/v1/${id}`, "papers", { location, ...filter }, most, signal);
+      list(`/v1/${id}`, "papers", { location, q: q.trim(), ...filter }, most, signal);
     const [open, booked, canNameOrder] = await Promise.all([
       reference ? { rows: [] } : read({ open: true }, OPEN_MAX),
-      read({ reference }, wanted),
+      read({ reference, orders }, wanted),
       hasNamedOrders(signal),
     ]);
-    const all = new Map([...open.rows, ...booked.rows].map((paper) => [paper.reference, paper]));
+    // An order that has arrived is no delivery, but its number must still find it.
+    const arrived = id === "deliveries" && q.trim() ? await read({ orders: true }, wanted) : open;
+    const rows = [...open.rows, ...booked.rows, ...arrived.rows];
+    const all = new Map(rows.map((paper) => [paper.reference, paper]));
     const papers = [...all.values()].map((paper) => ({ ...paper, id: paper.reference }));
+    const none = h("p.empty", q || reference ? "Nothing matches." : "Nothing is entered yet.");
     patch(
       view,
-      papers.length ? overview(id, papers, location) : h("p.empty", "Nothing is entered yet."),
+      papers.length ? overview(id, papers, location) : none,
       reference && papers.map((paper) => details(id, paper, canNameOrder)),
       booked.hasMore && more,
     );
   });
   const kinds = Object.entries(KINDS).filter(([name]) => name !== "transfers" || hasLocations());
-  const links = kinds.map(([name, { title }]) => linkButton(url(`/${name}`, { location }), title));
-  const about = location ? `At ${titleOf(location)}, ` : "By reference, ";
-  return [heading(KINDS[id].title, `${about}the open ones first.`, links), view];
+  const other = ([name, { title }]) =>
+    button(title, () => (location.hash = url(`/${name}`, { location: valuesOf(form).location })));
+  const top = heading(KINDS[id].title, "By reference, the open ones first.", kinds.map(other));
+  return [top, form, view];
 }

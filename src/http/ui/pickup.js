@@ -6,7 +6,7 @@ import { button, field, h } from "./dom.js";
 import { time, withSku } from "./format.js";
 import { hasLocations, locationSelect, titleOf } from "./locations.js";
 import { openForm } from "./order-form.js";
-import { can } from "./token.js";
+import { can, isConfined } from "./token.js";
 
 const DAY_S = 86_400;
 const DAYS = { value: 3, max: 14 };
@@ -14,8 +14,12 @@ const DAYS = { value: 3, max: 14 };
 export const pickupSelect = (label, chosen, none) =>
   locationSelect(label, chosen, { name: "pickup_location", none });
 export const pickupFilter = (query) =>
-  pickupSelect("To collect at", query.get("pickup_location"), "Anywhere, or not");
-export const pickupColumn = ["To collect at", (row) => titleOf(row.pickup_location)];
+  locationSelect("Put aside at", query.get("pickup_location"), {
+    name: "pickup_location",
+    none: "All reservations",
+    isOwn: true,
+  });
+export const pickupColumn = ["Put aside at", (row) => titleOf(row.pickup_location)];
 
 export function putAside(item, location) {
   ask({
@@ -36,7 +40,8 @@ export function putAside(item, location) {
       }),
     done: ({ id, expires_at }) => [
       h("strong", `Reservation ${id}`),
-      ` is put aside until ${time(expires_at)}. Write its number on the goods.`,
+      ` is put aside at ${titleOf(location)} until ${time(expires_at)}.`,
+      " Write its number on the goods.",
     ],
   });
 }
@@ -55,6 +60,7 @@ const moveForm = (order, change) => ({
 
 export const moveButton = (order) =>
   can("order") &&
+  !isConfined() &&
   hasLocations() &&
   isOpen(order) &&
   button("Change pickup", () => openForm(order, moveForm));

@@ -5,6 +5,7 @@ import { parametersOf } from "./catalog.js";
 import { linkButton } from "./dom.js";
 import { number } from "./format.js";
 import { shelfOf, shelvesOf, titleOf } from "./locations.js";
+import { canAt } from "./token.js";
 
 /** The most lines that a transfer gets in this way. The next transfer gets further ones. */
 const LINES_MAX = 1000;
@@ -17,17 +18,21 @@ export const refillColumn = [
     senders(item)
       .map(({ location, refill }) => `${number(refill)} from ${titleOf(location)}`)
       .join(", or "),
+  "wraps",
 ];
 
 /** A link for each location that can send some of these items. `filter` has listed them. */
 export function transferLinks(items, { location: to, q, topic, available_below }) {
   const sources = new Set(items.flatMap(senders).map(({ location }) => location));
-  return [...sources].map((location) =>
-    linkButton(
-      url("/move", { location, to, refill: true, q, topic, available_below }),
-      `Transfer from ${titleOf(location)}`,
-    ),
-  );
+  const mayMove = (from) => canAt("stock", from) || canAt("stock", to);
+  return [...sources]
+    .filter(mayMove)
+    .map((location) =>
+      linkButton(
+        url("/move", { location, to, refill: true, q, topic, available_below }),
+        `Transfer from ${titleOf(location)}`,
+      ),
+    );
 }
 
 /** Returns each item that such a link means, with its units. */

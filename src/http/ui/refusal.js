@@ -6,6 +6,7 @@
 import { labelOf } from "./dom.js";
 import { SPLIT } from "./doubled.js";
 import { money, number, toCents } from "./format.js";
+import { plain } from "./plain-words.js";
 
 /** What is wrong with a line of an order, by its code. */
 const LINE_FAULTS = {
@@ -27,7 +28,7 @@ export const advises = ({ advice = [] }, wanted) => advice.some(({ code }) => co
 export function messageOf({ message, advice = [] }, words = {}) {
   const own = { for_programs: "", ...words };
   const known = advice.filter(({ code }) => code in own);
-  return known.reduce((all, { code, text }) => all.replace(text, () => own[code]), message).trim();
+  return plain(known.reduce((all, { code, text }) => all.replace(text, () => own[code]), message));
 }
 
 /** The allowed range of a field that is outside it. */
@@ -56,7 +57,7 @@ export function reword(problem, form, lines = []) {
     const [input, limit] = [inputOf(pointer, form, lines), limitOf(problem, pointer)];
     if (!input) return null;
     const name = [labelOf(input), input.form.ariaLabel].filter(Boolean).join("” of “");
-    return limit ? `“${name}” ${ruleOf(input, limit)}.` : `“${name}”: ${detail}.`;
+    return limit ? `“${name}” ${ruleOf(input, limit)}.` : `“${name}”: ${plain(detail)}.`;
   }
 
   function describeLine(fault) {

@@ -7,31 +7,36 @@ import { listing } from "./listing.js";
 import { pickupColumn, pickupFilter } from "./pickup.js";
 import { actions, contentsOf, shortage } from "./reservations.js";
 import { sourceColumns, sourceFilter, usedColumns } from "./source.js";
+import { sees } from "./token.js";
 
 const PAGE_ROWS = 50;
 const STATES = { "": "Held", short: "Short of units", expired: "Expired" };
 
 const status = ({ status, order, lines }) =>
-  order ? link(`/orders/${order}`, `Order ${order}`) : [status, shortage(lines)];
+  order && sees.orders() ? link(`/orders/${order}`, `Order ${order}`) : [status, shortage(lines)];
 
 const columnsOf = (rows) => [
   ["Number", (row) => row.id],
   ["Items", contentsOf, "wide"],
-  ["Customer", (row) => row.customer],
-  ["Reference", (row) => row.reference],
-  ...usedColumns(rows, [pickupColumn]),
+  ...usedColumns(rows, [
+    ["Customer", (row) => row.customer, "wraps"],
+    ["Reference", (row) => row.reference, "wraps"],
+    pickupColumn,
+  ]),
   ...sourceColumns(rows),
-  ["Expires", (row) => time(row.expires_at)],
+  ["Expires", (row) => time(row.expires_at), "wraps"],
   ["Status", status],
   ["Total", (row) => money(row.total_cents, row), "right"],
   ["Actions", actions, "actions"],
 ];
 
-/** A clerk who looks for a reference does not know whether its reservation has ended. */
-function parametersOf({ reference, state, pickup_location }) {
-  if (reference.trim()) return { reference: reference.trim(), pickup_location };
-  const filter = state === "short" ? { short: true } : { status: state || "held" };
-  return { ...filter, pickup_location };
+const HELD = { status: "held" };
+const FILTERS = { "": HELD, short: { ...HELD, short: true }, expired: { status: "expired" } };
+
+/** A clerk who looks for a name does not know whether its reservation has ended. */
+function parametersOf({ q, state, pickup_location }) {
+  const text = q.trim();
+  return { ...(text && !state ? {} : FILTERS[state]), q: text, pickup_location };
 }
 
 export function page(context) {
@@ -39,10 +44,10 @@ export function page(context) {
   const source = sourceFilter(query, { hasLocation: false });
   const form = filters(
     () => restart(valuesOf(form)),
-    field("Find", "reference", {
+    field("Find", "q", {
       type: "search",
-      placeholder: "The exact reference, in any state",
-      value: query.get("reference"),
+      placeholder: "Number, name or reference",
+      value: query.get("q"),
     }),
     select("State", "state", STATES, query.get("state")),
     pickupFilter(query),
@@ -51,7 +56,7 @@ export function page(context) {
   const results = h("div.card");
   const changes = { kinds: "reservation" };
   const restart = listing(context, PAGE_ROWS, changes, async (wanted, more, signal) => {
-    form.elements.state.disabled = Boolean(form.elements.reference.value.trim());
+    form.elements.state.options[0].text = form.elements.q.value.trim() ? "Any" : STATES[""];
     const filter = { ...parametersOf(valuesOf(form)), ...source.values() };
     const path = "/v1/reservations";
     const { rows, hasMore } = await list(path, "reservations", filter, wanted, signal);

@@ -8,15 +8,16 @@ import { pickupColumn } from "./pickup.js";
 import { limitOf } from "./refusal.js";
 import { placed, sale, saleFields } from "./shop.js";
 import { sourceColumns, usedColumns } from "./source.js";
-import { can, canAt } from "./token.js";
+import { can, canAt, isBranch, isConfined, sees, token } from "./token.js";
 
 /** The API cannot list reservations by item, so the page searches this many. */
 const SEARCHED_MAX = 1000;
 const SHOWN_MAX = 50;
 const LATE = "The reservation has expired. It is sold at these prices if its units are available.";
+const NEXT = "This makes an order. Its goods stay on the shelf until you press “Hand over” there.";
 
 export function reserve(item, currency) {
-  const { hint, body, explain } = sale(item, currency);
+  const { hint, body, explain, effect } = sale(item, currency);
   ask({
     action: "Reserve",
     subject: withSku(item),
@@ -27,6 +28,7 @@ export function reserve(item, currency) {
         ...body(values),
         ttl_seconds: values.minutes * 60,
       }),
+    effect,
     explain: (problem) => {
       const limit = limitOf(problem, "/ttl_seconds");
       if (!limit) return explain(problem);
@@ -58,7 +60,7 @@ function saleForm(reservation, change) {
   return {
     ...formAbout(reservation),
     action: "Sell",
-    state: reservation.lines.map(warning),
+    state: [reservation.lines.map(warning), reservation.pickup_location && h("p.note.plain", NEXT)],
     ...(isLate && { obstacle: null, state: h("p.note.warn", LATE) }),
     request: () => change("POST", "/confirm", isLate ? { after_expiry: true } : undefined),
     done: placed,
@@ -72,9 +74,11 @@ const releaseForm = (reservation, change) => ({
   done: ({ id }) => `Reservation ${id} is released.`,
 });
 
-export function actions({ id, status }) {
+export function actions({ id, status, channel, reference }) {
   const isHeld = status === "held";
-  if (!canAt("order") || !(isHeld || status === "expired")) return null;
+  // A till also sees what waits at its location, and a branch releases all but the holds of shops.
+  const isOwn = !isConfined() || channel === token.channel || (isBranch() && !reference);
+  if (!canAt("order") || !isOwn || !(isHeld || status === "expired")) return null;
   const opener = (text, formOf) =>
     button(text, () => askAbout("reservation", id, formOf), { about: `reservation ${id}` });
   const sell = can("order") && opener("Sell", saleForm);
@@ -83,7 +87,7 @@ export function actions({ id, status }) {
 
 /** The card with the reservations of an item, if it has any. */
 export async function reservationsOf(item, signal) {
-  if (!item.reserved) return null;
+  if (!item.reserved || !sees.reservations()) return null;
   const held = await list(
     "/v1/reservations",
     "reservations",
@@ -99,8 +103,8 @@ export async function reservationsOf(item, signal) {
     "Reservations",
     table("Reservations", rows, [
       ["Number", (row) => row.id],
-      ["Customer", (row) => row.customer],
-      ["Reference", (row) => row.reference],
+      ["Customer", (row) => row.customer, "wraps"],
+      ["Reference", (row) => row.reference, "wraps"],
       ...usedColumns(rows, [pickupColumn]),
       ...sourceColumns(rows),
       ["Expires", (row) => time(row.expires_at)],

@@ -23,7 +23,7 @@ function report(title, rows, name, ...further) {
     [title, name, "wide"],
     ["Sold", (row) => [bar(row), number(row.sold)]],
     ["Of them unpriced", (row) => (row.unpriced_sold ? number(row.unpriced_sold) : null), "right"],
-    ["Returned", (row) => (row.returned ? number(row.returned) : null), "right"],
+    ["Returned or cancelled", (row) => (row.returned ? number(row.returned) : null), "right"],
     ["Sales", amount("sales_cents"), "right"],
     ["Refunds", (row) => (row.refunds_cents ? money(row.refunds_cents, row) : null), "right"],
     ["Total", amount("amount_cents"), "right"],

@@ -1,38 +1,17 @@
 // The sales of a period: its units and its money by the day of the sale, and its exports.
 
 import { get, list, url } from "./api.js";
-import {
-  addDays,
-  isMonth,
-  lengthOf,
-  periodOf,
-  shift,
-  startOf,
-  thisMonth,
-  timeZone,
-} from "./calendar.js";
+import { addDays, lengthOf, startOf, timeZone, today } from "./calendar.js";
 import { bars } from "./chart.js";
-import {
-  button,
-  card,
-  empty,
-  field,
-  filters,
-  h,
-  heading,
-  link,
-  patch,
-  stats,
-  table,
-  valuesOf,
-} from "./dom.js";
+import { button, card, empty, h, heading, link, patch, stats, table } from "./dom.js";
 import { exporter } from "./export.js";
-import { day, money, number } from "./format.js";
-import { setQuery } from "./listing.js";
+import { count, day, money, number } from "./format.js";
 import { poll } from "./live.js";
 import { hasLocations } from "./locations.js";
+import { NO_PERIOD, periodForm } from "./period.js";
 import { byChannel, byItem, byLocation, hasMoney, hasUnpriced } from "./sales-report.js";
 import { sourceFilter } from "./source.js";
+import { can, isBranch } from "./token.js";
 
 /** Each sale changes this page, so it does not follow the changes. */
 const POLL_MS = 30_000;
@@ -40,7 +19,6 @@ const FIRST_ITEMS = 20;
 const CHANNELS_MAX = 1000;
 /** The chart of a longer period leaves out the days without sales. */
 const CHART_DAYS_MAX = 1000;
-const DATE = { type: "date", min: "1970-01-02", max: "9998-12-31", required: true };
 const EXPORTS = [
   { what: "sales", by: "item", name: "sales by item" },
   { what: "sales", by: "channel", name: "sales by channel" },
@@ -70,7 +48,7 @@ function renderUnits(period, { totals, channel_orders }, days) {
   return [
     stats({
       "Units sold": number(sum(totals, "sold")),
-      "Units returned": number(sum(totals, "returned")),
+      "Returned or cancelled": number(sum(totals, "returned")),
       Orders: number(sum(totals, "orders")),
       "Of them channel orders": channel_orders ? number(channel_orders) : null,
     }),
@@ -78,12 +56,22 @@ function renderUnits(period, { totals, channel_orders }, days) {
   ];
 }
 
-/** The sums and the days of one currency. */
-function render(period, days) {
+/** The sales of unknown SKUs have no item yet, so no figure has them. */
+async function unknownNote(signal) {
+  if (!can("read")) return null;
+  const { channels } = await get("/v1/channels", {}, signal);
+  const orders = channels.reduce((sum, row) => sum + row.unknown_orders, 0);
+  const text = `These figures lack the units of unknown SKUs in ${count(orders, "order")}. `;
+  return orders > 0 && h("p.note.warn", text, link("/channels", "Give them to their items"));
+}
+
+/** The sums and the days of one currency. The links of the days keep the `filters`. */
+function render(period, days, filters) {
   const amount = (cents) => money(cents, days[0]);
   const sum = (name) => days.reduce((sum, row) => sum + BigInt(row[name]), 0n);
   const sales = new Map(days.map((row) => [row.date, Number(row.sales_cents)]));
-  const ordersOf = ({ date }) => link(url("/orders", { from: date, to: date }), day(startOf(date)));
+  const ordersOf = ({ date }) =>
+    link(url("/orders", { ...filters, from: date, to: date }), day(startOf(date)));
   return [
     stats({
       Sales: amount(sum("sales_cents")),
@@ -106,17 +94,11 @@ function render(period, days) {
 }
 
 export function page({ query, signal }) {
-  const month = periodOf(isMonth(query.get("month")) ? query.get("month") : thisMonth());
-  const date = (label, name) =>
-    field(label, name, { ...DATE, value: query.get(name) ?? month[name] });
   const source = sourceFilter(query);
-  const form = filters(choose, date("From", "from"), date("To", "to"), source.fields);
-  form.classList.add("even");
-  const isValid = () => form.checkValidity() && lengthOf(valuesOf(form)) > 0;
-  function parameters() {
-    const { from, to } = valuesOf(form);
-    return { from, to: addDays(to, 1), time_zone: timeZone(), ...source.values() };
-  }
+  const usual = isBranch() ? { from: today(), to: today() } : null;
+  const period = periodForm(query, usual, source.fields, choose);
+  const { isValid } = period;
+  const parameters = () => ({ ...period.parameters(), ...source.values() });
   const view = h("div.stack");
   const offered = EXPORTS.filter(({ by }) => by !== "location" || hasLocations());
   const exports = exporter(() =>
@@ -125,17 +107,9 @@ export function page({ query, signal }) {
   let wanted = FIRST_ITEMS;
 
   function choose() {
-    setQuery(valuesOf(form));
     exports.update();
     refresh();
   }
-
-  const step = (text, direction) =>
-    button(text, () => {
-      const { from, to } = isValid() ? shift(valuesOf(form), direction) : month;
-      [form.elements.from.value, form.elements.to.value] = [from, to];
-      choose();
-    });
 
   function showMore() {
     wanted *= 5;
@@ -143,35 +117,32 @@ export function page({ query, signal }) {
   }
 
   const refresh = poll(signal, POLL_MS, async (signal) => {
-    const say = (text) => patch(view, h("div.card", empty(text)));
-    if (!isValid()) return say("Choose the first and the last day of a period.");
+    const say = (text, note) => patch(view, note, h("div.card", empty(text)));
+    if (!isValid()) return say(NO_PERIOD);
     const report = (by, count) => list("/v1/sales", "rows", { ...parameters(), by }, count, signal);
-    const [channels, days, places, items] = await Promise.all([
+    const [channels, days, places, items, unknown] = await Promise.all([
       get("/v1/sales", { ...parameters(), by: "channel", limit: CHANNELS_MAX }, signal),
       report("day", Infinity),
       hasLocations() ? report("location", Infinity) : { rows: [] },
       report("item", wanted),
+      unknownNote(signal),
     ]);
-    if (!items.rows.length) return say("No sales or refunds in this period.");
+    if (!items.rows.length) return say("No sales or refunds in this period.", unknown);
     source.reveal(channels.rows);
     const currencies = Map.groupBy(days.rows, (row) => `${row.currency} ${row.currency_decimals}`);
     const priced = [...currencies.values()].filter((days) => days.some(hasMoney));
     patch(
       view,
-      renderUnits(valuesOf(form), channels, days.rows),
+      unknown,
+      renderUnits(period.days(), channels, days.rows),
       channels.rows.some(hasUnpriced) && h("p.note.plain", UNPRICED),
       byChannel(channels.rows),
       byLocation(places.rows),
       byItem(items.rows, items.hasMore && button("Show more", showMore)),
-      priced.map((days) => render(valuesOf(form), days)),
+      priced.map((days) => render(period.days(), days, source.values())),
     );
   });
-  const about =
-    `By the day of each sale and refund (${timeZone()}). The journal has the days of booking.`;
-  return [
-    heading("Sales", about, step("Earlier", -1), step("Later", 1)),
-    form,
-    view,
-    exports.element,
-  ];
+  const about = `By the day of each sale and refund (${timeZone()}).`;
+  const top = heading("Sales", about, period.buttons);
+  return [top, period.form, view, can("read") && exports.element];
 }

@@ -75,7 +75,14 @@ function ignore(code, typed, reason) {
   note.scrollIntoView({ block: "nearest" });
 }
 
+/** Each scan into a list of barcodes is a further one. */
+function addToList(input, code) {
+  const codes = input.value.split("|").map((one) => one.trim());
+  input.value = [...new Set([...codes, code.trim()])].filter(Boolean).join(" | ");
+}
+
 watchKeys((code, typed) => {
+  if (typed && "takesScans" in typed.field.dataset) return addToList(typed.field, code);
   if (openDialog()) return ignore(code, typed, "This form is unchanged.");
   const handler = handle;
   async function lookUp() {

@@ -2,6 +2,9 @@
 
 import { get, list } from "./api.js";
 
+/** The matches of a text among which `teapot` is looked for as the SKU `TEAPOT`. */
+const SIMILAR_MAX = 50;
+
 /** Up to 19 digits, which fit into the 64 bits of a number of the store. */
 export const isNumber = (text) => /^[1-9]\d{0,18}$/.test(text);
 
@@ -27,4 +30,15 @@ export async function findItems(parameters, count, signal) {
     list("/v1/items", "items", parameters, count, signal),
   ]);
   return { rows: distinct([...exact, ...rows]), hasMore };
+}
+
+/** The item with this SKU, code or number, or else the only one with these words. */
+export async function findOne(text, signal) {
+  const [exact] = await findExactly(text, signal);
+  const { rows } = exact ? { rows: [exact] } : await findItems({ q: text }, SIMILAR_MAX, signal);
+  const isSku = ({ sku }) => sku?.toLowerCase() === text.toLowerCase();
+  const found = rows.some(isSku) ? rows.filter(isSku) : rows;
+  if (!found.length) throw new Error("No item matches.");
+  if (found.length > 1) throw new Error("Several items match. Choose one from the list.");
+  return found[0];
 }

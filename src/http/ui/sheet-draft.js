@@ -9,13 +9,34 @@ import { stepFields } from "./sheet-steps.js";
 
 export const UNITS = { min: 0, max: 1e9 };
 
+export const draftKey = ({ path }, place) => `pygmy-draft:${path}${place.key}`;
+
+/** The kept details and lines under a key, or null. */
+export function keptDraft(key) {
+  try {
+    return JSON.parse(localStorage.getItem(key));
+  } catch {
+    return null;
+  }
+}
+
+/** Keeps a draft if it has lines, and otherwise removes the kept one. */
+export function keepDraft(key, draft) {
+  try {
+    if (draft?.lines?.length) localStorage.setItem(key, JSON.stringify(draft));
+    else localStorage.removeItem(key);
+  } catch {
+    // The browser blocks storage, so the lines last until the page is left.
+  }
+}
+
 /**
  * Returns the forms `details` and `list`. `onchange` is called after each change of them. `given`
- * has the details of a link to this page.
+ * has the details of a link to this page, or the sheet of another place.
  */
 export function createDraft(kind, place, given, onchange, signal) {
-  const { path, isCount, referenceLabel, timeLabel } = kind;
-  const key = `pygmy-draft:${path}${place.key}`;
+  const { isCount, isSetting, referenceLabel, timeLabel } = kind;
+  const key = draftKey(kind, place);
   /** The details that were entered without lines. They return when another tab's lines are gone. */
   let ownDetails = given;
   let isDetached = false;
@@ -23,13 +44,14 @@ export function createDraft(kind, place, given, onchange, signal) {
     h(selector, { oninput: save, onsubmit: () => false }, fields);
   const details = form(
     "form.columns",
-    field(referenceLabel, "reference", { required: true, pattern: ".*\\S.*" }),
+    field(referenceLabel, "reference", { required: !isSetting, pattern: ".*\\S.*" }),
     field(`${timeLabel} (optional)`, "happened_at", {
       type: "datetime-local",
       step: 1,
       max: "9998-12-31T00:00",
     }),
     stepFields(kind),
+    h("input", { type: "hidden", name: "order" }),
   );
   const list = form("form.sheet");
   const rows = () => [...list.children];
@@ -48,33 +70,29 @@ export function createDraft(kind, place, given, onchange, signal) {
     return Object.assign(row, { line });
   }
 
-  function show({ lines = [], reference, happened_at = "", steps = "", part = "", full }) {
+  function show({ lines = [], reference, happened_at = "", steps = "", ...others }) {
+    const { part = "", full, order = "" } = others;
     const proposed = `count-${new Date().toLocaleString("sv").replace(" ", "-")}`;
     details.elements.reference.value = reference ?? (isCount ? proposed : "");
     details.elements.happened_at.value = happened_at;
+    details.elements.order.value = order;
     if (isCount)
       [details.elements.part.value, details.elements.full.checked] = [part, Boolean(full)];
     else details.elements.steps.value = steps;
     list.replaceChildren(...lines.map(rowOf));
   }
 
-  function load() {
-    try {
-      show(JSON.parse(localStorage.getItem(key)) ?? ownDetails);
-    } catch {
-      show({});
-    }
+  const load = () => show(keptDraft(key) ?? ownDetails);
+  const state = () => ({ ...valuesOf(details), lines: lines(), savedAt: Date.now() });
+
+  function keep() {
+    if (isDetached) return;
+    ownDetails = list.children.length ? {} : valuesOf(details);
+    keepDraft(key, state());
   }
 
   function save() {
-    if (isDetached) return onchange();
-    ownDetails = list.children.length ? {} : valuesOf(details);
-    try {
-      if (!list.children.length) localStorage.removeItem(key);
-      else localStorage.setItem(key, JSON.stringify({ ...valuesOf(details), lines: lines() }));
-    } catch {
-      // The browser blocks storage, so the lines last until the page is left.
-    }
+    keep();
     onchange();
   }
 
@@ -86,6 +104,12 @@ export function createDraft(kind, place, given, onchange, signal) {
     row.line.moved = stock - row.line.stock;
     inputOf(row).value = Number(inputOf(row).value) + quantity;
     if (row !== list.firstChild) list.prepend(row);
+    save();
+  }
+
+  /** Changes details, and with `lines` replaces all lines. */
+  function change(changed) {
+    show({ ...state(), ...changed });
     save();
   }
 
@@ -124,7 +148,8 @@ export function createDraft(kind, place, given, onchange, signal) {
     // The next part belongs to the same count, and must not replace this one.
     const { reference, part } = valuesOf(details);
     const next = part ? { reference } : {};
-    show(left.length ? { ...valuesOf(details), part: "", lines: left } : next);
+    const rest = { ...valuesOf(details), part: "", order: "", lines: left };
+    show(left.length ? rest : next);
     save();
     // The browser tells only the other tabs.
     if (signal.aborted) dispatchEvent(new StorageEvent("storage", { key }));
@@ -138,5 +163,6 @@ export function createDraft(kind, place, given, onchange, signal) {
   }
   addEventListener("storage", onstorage, { signal });
   load();
-  return { details, list, lines, add, detach, clear, markSent, removeBooked };
+  const edits = { keep, change, add, detach, clear, markSent, removeBooked };
+  return { key, details, list, lines, state, ...edits };
 }

@@ -1,11 +1,13 @@
 // @ts-check
-// What only the clerk knows: the order that a delivery fulfils, and whether goods have moved before
-// a count.
+// What only the clerk knows: the order that a delivery fulfils, whether goods have moved before a
+// count, and whether units that were entered earlier are to be dropped.
+
+/** @import { StockPaper, StockReport } from "../../../client/typescript/src/openapi.js" */
 
 import { identify, storeTime } from "./api.js";
 import { button, h, valuesOf } from "./dom.js";
 import { adviceIn } from "./doubled.js";
-import { time } from "./format.js";
+import { count, time } from "./format.js";
 
 /** @typedef {{ open_orders?: string[] }} Report The reply to one request of a delivery. */
 
@@ -65,6 +67,8 @@ export function orderChoice(given, onchange) {
     offer,
     isMissing: () => orders.length > 0 && value() === undefined,
     reset: () => show([]),
+    /** @param {string} reference The order that the draft has, which another tab may change. */
+    follow: (reference) => reference && reference !== value() && show([reference], reference),
   };
 }
 
@@ -97,4 +101,57 @@ export function countQuestion(problem, answer) {
       button("Since that count", since),
     ),
   };
+}
+
+const NAMED_MAX = 5;
+
+/** @param {StockReport["lines"]} lines */
+export function named(lines) {
+  const names = lines.slice(0, NAMED_MAX).map(({ sku, title }) => sku ?? title);
+  const others = lines.length - names.length;
+  return names.join(", ") + (others ? ` and ${others} more` : "");
+}
+
+/**
+ * The question for a booking that would drop units which someone has entered, or null. `consent`
+ * is the text of the button that books it.
+ * @param {StockReport[]} reports
+ * @param {{ reference: string, part?: string, steps?: string }} details
+ * @param {Set<string> | null} entered The items of the typed lines; null for a file.
+ * @returns {{ text: string, consent: string, canKeepBoth?: boolean } | null}
+ */
+export function lossQuestion(reports, { reference, part, steps }, entered) {
+  const lines = reports.flatMap((one) => one.lines);
+  if (adviceIn(reports, "replaces_part").length) {
+    const text = ` “${reference}” has a part “${part}” already. Do these lines add to it?`;
+    return { text, consent: "Book in place of that part", canKeepBoth: true };
+  }
+  if (adviceIn(reports, "replaces_count").length) {
+    const text =
+      ` ${named(lines.filter(({ difference }) => difference < 0))}: a count of today has found ` +
+      "more. Your numbers replace that count, and do not add to it. If you have counted only one " +
+      "of several shelves, enter the sum of all.";
+    return { text, consent: "Book in place of that count" };
+  }
+  const isDropped = ({ item, quantity }) => !quantity && !entered?.has(String(item));
+  const dropped = steps?.includes("replace") ? lines.filter(isDropped) : [];
+  if (!dropped.length) return null;
+  const text = ` “${reference}” also has ${named(dropped)}. Are these lines to be removed?`;
+  return { text, consent: `Book, and remove ${count(dropped.length, "line")}` };
+}
+
+/**
+ * The lines of a part that comes after its count was finished, each with the units of that count.
+ * They have its time, as they would have had as one of its parts.
+ * @template {{ id: number | string, quantity: string, at: number }} Line
+ * @param {StockPaper} finished
+ * @param {Line[]} lines
+ */
+export function withFinishedCount(finished, lines) {
+  const counted = new Map(finished.lines.map((line) => [String(line.item), line]));
+  return lines.map((line) => {
+    const { quantity: earlier = 0, happened_at } = counted.get(String(line.id)) ?? {};
+    const quantity = Number(line.quantity) + earlier;
+    return earlier ? { ...line, quantity, at: Date.parse(happened_at) + 1 } : line;
+  });
 }

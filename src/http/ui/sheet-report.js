@@ -4,10 +4,16 @@ import { badge, h, link, stats, table } from "./dom.js";
 import { adviceIn } from "./doubled.js";
 import { count, number, signed } from "./format.js";
 import { titleOf } from "./locations.js";
+import { plain } from "./plain-words.js";
+import { named } from "./sheet-questions.js";
 import { usedColumns } from "./source.js";
+import { can } from "./token.js";
 
 const SHOWN_MAX = 500;
 const NAMED_MAX = 10;
+const WARNINGS = ["doubled", "overdrawn", "beyond_order"];
+/** The page asks its own questions for these. */
+const ASKED = ["for_programs", "open_order", "replaces_part", "replaces_count"];
 const NOTES = {
   already_booked: "Booked already",
   before_count: "Counted again since",
@@ -22,8 +28,11 @@ function orders(reports, state, tone, text) {
   const ids = [...new Set(reports.flatMap((one) => one[`${state}_orders`]))];
   const hasMore = reports.some((one) => one[`${state}_count`] > one[`${state}_orders`].length);
   const links = ids.map((id, place) => [place > 0 && ", ", link(`/orders/${id}`, `Order ${id}`)]);
-  const more = hasMore && [" and ", link(`/orders?state=${state}`, "more")];
-  return ids.length > 0 && h(`p.note.${tone}`, `${text}: `, links, more);
+  const list = `/orders?state=${state === "ready" ? "open" : state}`;
+  const more = hasMore && [" and ", link(list, "more")];
+  // The orders may be those of other locations.
+  const counted = [count(ids.length, "order"), hasMore && " or more"];
+  return ids.length > 0 && h(`p.note.${tone}`, `${text}: `, can("read") ? [links, more] : counted);
 }
 
 /** A preview in several requests has the lines of the others among those that each leaves out. */
@@ -38,7 +47,19 @@ function uncounted(reports) {
   return left > 0 && h("p.muted", `${text} (${names.join(", ")}${more}).`);
 }
 
-export function describe(reports, { unitsLabel, isTransfer }) {
+/** What the clerk must read before the table. */
+function warningsOf(reports, lines) {
+  const withStatus = (wanted) => lines.filter(({ status }) => status === wanted);
+  const [moved, zeroed] = [withStatus("recount"), withStatus("uncounted")];
+  return [
+    ...WARNINGS.flatMap((code) => adviceIn(reports, code)).map(plain),
+    moved.length > 0 && `Count again, because they have moved during the count: ${named(moved)}.`,
+    zeroed.length > 0 && `Not counted, and so set to 0: ${named(zeroed)}.`,
+  ].filter(Boolean);
+}
+
+/** `to` is the end of a transfer, if all its lines have the same. */
+export function describe(reports, { unitsLabel, isTransfer, isSetting = false, to = "" }) {
   const lines = reports.flatMap((one) => one.lines);
   const sum = (part) => lines.reduce((sum, line) => sum + part(0, line.difference), 0);
   const bySize = (a, b) => Math.abs(b.difference) - Math.abs(a.difference);
@@ -48,24 +69,26 @@ export function describe(reports, { unitsLabel, isTransfer }) {
   const columns = usedColumns(shown, [
     ["Item", (line) => [link(`/items/${line.item}`, line.title), h("p.muted", line.sku)], "wide"],
     ["Location", (line) => titleOf(line.location)],
-    ["Note", ({ status }) => NOTES[status] && badge(NOTES[status], "warn")],
+    ["Note", ({ status }) => NOTES[status] && badge(NOTES[status], "warn"), "wraps"],
     [unitsLabel, (line) => number(line.quantity), "right"],
-    ["Difference", (line) => h("strong", signed(line.difference)), "right"],
+    ["Difference", (line) => !isSetting && h("strong", signed(line.difference)), "right"],
     ["Incoming", ({ incoming }) => incoming && number(incoming), "right"],
     ["On hand", (line) => number(line.on_hand), "right"],
+    [
+      `On hand at ${to ? titleOf(to) : "its end"}`,
+      (line) => "to_on_hand" in line && number(line.to_on_hand),
+      "right",
+    ],
     [`Committed${total}`, (line) => number(line.committed), "right"],
     [`Available${total}`, (line) => number(line.available), "right"],
   ]);
-  const doubled = adviceIn(reports, "doubled");
-  const apart = ["doubled", "for_programs", "open_order"].flatMap((code) =>
-    adviceIn(reports, code),
-  );
+  const apart = [...WARNINGS, ...ASKED].flatMap((code) => adviceIn(reports, code));
   const notes = reports.flatMap((one) => one.notes).filter((note) => !apart.includes(note));
   return [
-    doubled.map((note) => h("p.note.warn", note)),
+    warningsOf(reports, lines).map((note) => h("p.note.warn", note)),
     stats({
       Items: number(lines.length),
-      "Units added": !isTransfer && number(sum(Math.max)),
+      "Units added": !isTransfer && !isSetting && number(sum(Math.max)),
       [isTransfer ? "Units moved" : "Units missing"]: sum(Math.min) < 0 && number(-sum(Math.min)),
       "Booked already": lines.filter((line) => line.status === "already_booked").length || null,
     }),
@@ -74,6 +97,6 @@ export function describe(reports, { unitsLabel, isTransfer }) {
     table("Stock afterwards", shown, columns),
     others > 0 && h("p.muted", `Not listed: ${count(others, "item")} with no larger difference.`),
     uncounted(reports),
-    [...new Set(notes)].map((note) => h("p.muted", note)),
+    [...new Set(notes)].map((note) => h("p.muted", plain(note))),
   ];
 }

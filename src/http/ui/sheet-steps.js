@@ -3,6 +3,7 @@
 
 import { checkbox, field, select } from "./dom.js";
 
+const FULL = "Full count: set the items that are not counted to 0";
 const ARRIVED = { "": "Has arrived", replace: "Replaces the earlier one" };
 const ON_ORDER = { expected: "Is on order", "expected replace": "Replaces the earlier order" };
 const MOVED = {
@@ -13,8 +14,8 @@ const MOVED = {
 
 export const stepFields = ({ isCount, isTransfer }) =>
   isCount
-    ? [field("Part of a larger count (optional)", "part"), checkbox("Nothing else is here", "full")]
-    : select("This paper", "steps", isTransfer ? MOVED : { ...ARRIVED, ...ON_ORDER });
+    ? [field("Part of a larger count (optional)", "part"), checkbox(FULL, "full")]
+    : select("Type", "steps", isTransfer ? MOVED : { ...ARRIVED, ...ON_ORDER });
 
 /** The fields of a request, from the values of a form. A part is no whole count. */
 export function stepsOf({ steps = "", part = "", full }) {

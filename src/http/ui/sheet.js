@@ -1,56 +1,36 @@
 // The pages that book a delivery, a count or a transfer, from a file or lines, after a preview.
 
 import { hasShipments, identify, prepare, prepareFile, storeTime, url } from "./api.js";
-import { units } from "./dialog.js";
 import { button, card, field, h, heading, linkButton, patch, valuesOf } from "./dom.js";
 import { adviceIn, newGoodsBox, newGoodsOf } from "./doubled.js";
 import { answerButtons, columnChooser, dropZone } from "./file-choice.js";
 import { count, signed, time } from "./format.js";
 import { setQuery } from "./listing.js";
 import { poll } from "./live.js";
+import { titleOf } from "./locations.js";
+import { plain } from "./plain-words.js";
 import { refillLines } from "./refill.js";
 import { advises, furtherPallet, messageOf, reword } from "./refusal.js";
 import { releaseButton } from "./release.js";
 import { inTurn, takeScans } from "./scanner.js";
-import { findExactly } from "./search.js";
-import { UNITS, createDraft } from "./sheet-draft.js";
+import { createDraft, draftKey, keepDraft, keptDraft } from "./sheet-draft.js";
+import { entryForm } from "./sheet-entry.js";
+import { KINDS } from "./sheet-kinds.js";
 import { placeOf } from "./sheet-place.js";
-import { countQuestion, orderChoice } from "./sheet-questions.js";
+import {
+  countQuestion,
+  lossQuestion,
+  named,
+  orderChoice,
+  withFinishedCount,
+} from "./sheet-questions.js";
 import { describe } from "./sheet-report.js";
+import { isOtherPaper, linesToCorrect, otherPaperQuestion, readPaper } from "./sheet-start.js";
 import { inSequence, paged, stepsOf } from "./sheet-steps.js";
-import { canAt } from "./token.js";
-import { notify } from "./write.js";
+import { isClerk } from "./token.js";
+import { notify, showPending } from "./write.js";
 
 const POLL_MS = 60_000;
-const NAMED_MAX = 5;
-const KINDS = {
-  receive: {
-    path: "/v1/deliveries",
-    title: "Receive a delivery",
-    about: "Adds units to the stock, once for each delivery note.",
-    referenceLabel: "Reference of the delivery note",
-    timeLabel: "Arrived at",
-    unitsLabel: "Delivered",
-  },
-  count: {
-    path: "/v1/counts",
-    isCount: true,
-    title: "Count the stock",
-    about: "Sets the units on hand of the items that you count, and keeps later sales.",
-    referenceLabel: "Reference of the count",
-    timeLabel: "Counted at",
-    unitsLabel: "Counted",
-  },
-  move: {
-    path: "/v1/transfers",
-    isTransfer: true,
-    title: "Move goods",
-    about: "Moves all lines or none. A lack of stock refuses them, unless they have moved already.",
-    referenceLabel: "Reference of the transfer",
-    timeLabel: "Already moved at",
-    unitsLabel: "Moved",
-  },
-};
 const FIELDS = {
   "": "Left out",
   sku: "SKU",
@@ -103,54 +83,65 @@ function skippedWarning({ isCount }, reports, { reference, steps }) {
   const skipped = lines.filter((line) => line.status === "already_booked");
   const { replace, expected } = stepsOf({ steps });
   if (isCount || replace || expected || !skipped.length) return null;
-  const names = skipped.slice(0, NAMED_MAX).map(({ sku, title }) => sku ?? title);
-  const more = skipped.length > NAMED_MAX && ` and ${skipped.length - NAMED_MAX} more`;
   return [
-    h("strong", " Not added, because booked already: ", names.join(", "), more, ". "),
+    h("strong", " Not added, because booked already: ", named(skipped), ". "),
     furtherPallet(reference),
   ];
 }
 
-/** The form for an item that is typed. */
-function entryForm(add, signal) {
-  function onsubmit(event) {
-    event.preventDefault();
-    const { code, quantity } = valuesOf(form);
-    form.reset();
-    form.elements.code.focus();
-    inTurn(async () => {
-      const [item] = await findExactly(code.trim(), signal);
-      if (!item) throw new Error("No item has this SKU or number.");
-      add(item, Number(quantity));
-    }).catch(({ message }) => notify("bad", `${quantity} × “${code}” is not added. ${message}`));
-  }
-  const form = h(
-    "form.filters.bottom",
-    { onsubmit },
-    field("SKU or item number", "code", { required: true, placeholder: "A scan adds one unit" }),
-    units("Units", "quantity", UNITS),
-    h("button", "Add"),
-  );
-  return form;
-}
+const LOCATION_UNUSED =
+  "The rows of the file are for other locations. Choose one of those as the “Location” above.";
 
+/** The value of a field for a time of day. */
+const localTime = (at) => new Date(at).toLocaleString("sv").replace(" ", "T");
+
+/** Asks first if the browser has kept the lines of another paper at this place. */
 export function page({ id, query, signal }) {
   const kind = KINDS[id];
-  if (!canAt("stock")) return heading(kind.title, "This page needs a token with the scope stock.");
   const place = placeOf(kind, query);
-  if (place.isMissing) {
+  const refuseScans = (reason) =>
     takeScans(signal, () => {
-      throw new Error("Choose two locations first.");
+      throw new Error(reason);
     });
-    return [heading(kind.title, "This needs two locations."), place.chooser];
+  if (place.obstacle) {
+    refuseScans("Choose two locations first.");
+    return [heading(kind.title, place.obstacle), place.chooser];
   }
-  let file, fileTime;
+  const given = (name) => query.get(name) ?? undefined;
+  const linked = { reference: given("reference"), steps: given("steps"), order: given("order") };
+  const [key, { arrived }] = [draftKey(kind, place), place];
+  const isReturn = arrived?.key === key;
+  const hasOwn = arrived && !isReturn && (arrived.file || arrived.draft.lines.length > 0);
+  const brings = hasOwn || query.has("refill") || query.has("fill");
+  const kept = keptDraft(key);
+  const begin = (start) => sheet(kind, place, start, signal);
+  const asMeant = () => begin({ draft: linked, query, ...arrived });
+  if (isReturn || !isOtherPaper(kept, { ...(arrived?.draft ?? linked), brings })) return asMeant();
+
+  refuseScans("Say first what happens to the earlier lines.");
+  const view = h("div.stack");
+  const open = (parts) => view.replaceChildren(...parts.filter(Boolean));
+  function discard() {
+    keepDraft(key, null);
+    open(asMeant());
+  }
+  // The sheet of the other place stays kept there.
+  const resume = () => open(begin({ draft: kept, query: new URLSearchParams() }));
+  const question = otherPaperQuestion(kept, place.text, { resume, discard });
+  open([heading(kind.title, kind.about), place.chooser, question]);
+  return view;
+}
+
+/** `start` has the first `draft` and the `query`. A sheet that has moved also has its old `key`. */
+function sheet(kind, place, start, signal) {
+  let { file, fileTime } = start;
   /** Counts the changes of the input, so that no preview of an earlier input is offered. */
   let edits = 0;
   /** The answer whether a transfer was before a count. It holds until the lines change. */
   let moved = null;
-  const given = { reference: query.get("reference") ?? undefined, steps: query.get("steps") ?? "" };
-  const draft = createDraft(kind, place, given, onedit, signal);
+  /** Whether the time of an undone booking was filled in. The clerk may remove it again. */
+  let hasFirstTime = false;
+  const draft = createDraft(kind, place, start.draft, onedit, signal);
   const ends = kind.isTransfer && { from: "From", to: "To" };
   const fields = place.at ? { ...FIELDS, location: "Location", ...ends } : FIELDS;
   const columns = columnChooser(fields, check);
@@ -172,13 +163,13 @@ export function page({ id, query, signal }) {
     "div.stack",
     place.chooser,
     h("div.columns", typed, dropped),
-    h("div.card", draft.details),
+    h("div.card", { hidden: Boolean(kind.isSetting) }, draft.details),
   );
   const status = h("div", { role: "status", tabindex: -1 });
   const outcome = h("div.stack");
   /** Its box appears with the first warning, and stays until the sheet is booked or discarded. */
   const question = h("form", { hidden: true, onchange: check }, newGoodsBox());
-  const order = orderChoice(id === "receive" ? query.get("order") : null, onorder);
+  const order = orderChoice(draft.state().order || null, onorder);
   const hasInput = () => Boolean(file) || draft.lines().length > 0;
 
   function show(tone, message, details, [text, action] = []) {
@@ -204,15 +195,34 @@ export function page({ id, query, signal }) {
     showDraft("", [], null, hasInput() ? ["Preview", check] : []);
   }
 
+  /** A reload must find the same paper, and must not fill in its lines again. */
+  function remember() {
+    const { reference, steps, order } = valuesOf(draft.details);
+    const isProposed = kind.isCount && !hasInput() && reference.startsWith("count-");
+    const paper = { reference: isProposed ? null : reference, steps, order };
+    if (!signal.aborted) setQuery({ ...place.query, ...paper });
+  }
+
   function onedit() {
     moved = null;
     // Goods on order fulfil no order.
-    if (stepsOf(valuesOf(draft.details)).expected) order.reset();
+    if (stepsOf(valuesOf(draft.details)).expected) forgetOrder();
+    order.follow(draft.details.elements.order.value);
+    remember();
     invalidate();
   }
 
   function onorder() {
+    // The answer about a count or a time stays, so this is no edit.
+    draft.details.elements.order.value = order.value();
+    draft.keep();
+    remember();
     if (hasInput()) check();
+  }
+
+  function forgetOrder() {
+    order.reset();
+    draft.details.elements.order.value = "";
   }
 
   function clear() {
@@ -225,9 +235,8 @@ export function page({ id, query, signal }) {
   function forgetAnswer() {
     question.reset();
     question.hidden = true;
-    order.reset();
-    // A reload must not choose this order for the next delivery.
-    if (query.has("order") && !signal.aborted) setQuery({ location: place.at });
+    hasFirstTime = false;
+    forgetOrder();
   }
 
   function discard() {
@@ -240,15 +249,16 @@ export function page({ id, query, signal }) {
     draft.add(item, quantity);
   }
 
-  /** Adds the list of the Stock page once, and keeps the lines that the transfer has. */
-  async function refill() {
-    const lines = await refillLines(query, signal);
-    const known = new Set(draft.lines().map(({ id }) => id));
-    for (const [item, units] of lines.reverse()) if (!known.has(item.id)) add(item, units);
-    setQuery({ location: place.at, to: place.fields.to });
-  }
-  if (kind.isTransfer && query.has("refill")) {
-    refill().catch(({ message }) => signal.aborted || notify("bad", `Nothing added. ${message}`));
+  /** Adds the lines that a link brings: the list of the Stock page, or the paper to correct. */
+  async function fillIn(query) {
+    const line = ([{ id, title, sku }, quantity]) => ({ id, title, sku, quantity });
+    const lines = query.has("refill")
+      ? (await refillLines(query, signal)).map(line)
+      : await linesToCorrect(kind.path, start.draft, signal);
+    const scanned = new Set(draft.lines().map(({ id }) => id));
+    const others = lines.filter(({ id }) => !scanned.has(id));
+    const at = storeTime();
+    draft.change({ lines: [...draft.lines(), ...others.map((one) => ({ ...one, at }))] });
   }
 
   function choose(chosen) {
@@ -270,7 +280,7 @@ export function page({ id, query, signal }) {
     const reference = values.reference.trim() || undefined;
     const steps = stepsOf(values);
     // A count since the scans has seen the delivery. One time keeps the delivery in one request.
-    const isArrival = !file && !kind.isTransfer && !values.steps;
+    const isArrival = !file && !kind.isTransfer && !kind.isSetting && !values.steps;
     const arrivedAt = isArrival && Math.max(...draft.lines().map(({ at }) => at));
     const timeOf = (own) =>
       stamp(values.happened_at || moved?.at || (kind.isCount ? own : arrivedAt));
@@ -296,14 +306,56 @@ export function page({ id, query, signal }) {
     );
   }
 
+  /** The table of a preview or a result, for the details that were sent. */
+  function describeAs(reports, details) {
+    const unitsLabel = stepsOf(details).expected ? "Ordered" : kind.unitsLabel;
+    return describe(reports, { ...kind, unitsLabel, to: !file && place.fields.to });
+  }
+
+  /** The rows of a file can have their own locations. */
+  function whereOf(lines) {
+    const names = [...new Set(lines.map((line) => line.location))].filter(Boolean);
+    const isHere = !file || names.every((name) => name === place.at);
+    return isHere ? place.text : ` at ${names.map(titleOf).join(", ")}`;
+  }
+
+  /** Gives these lines another name. If a further part has that one, the page asks again. */
+  function keepBothParts() {
+    const { part } = valuesOf(draft.details);
+    const [, name, number = 1] = /^(.*?)(?: \((\d+)\))?$/s.exec(part.trim());
+    draft.change({ part: `${name} (${Number(number) + 1})` });
+    check();
+  }
+
+  /** The question for a part of a count that a colleague has finished, if this is one. */
+  async function askAboutLatePart() {
+    const { reference, part } = valuesOf(draft.details);
+    if (!kind.isCount || file || !part.trim() || !reference.trim()) return null;
+    const paper = await readPaper(kind.path, { reference: reference.trim(), location: place.at });
+    if (paper?.status !== "booked") return null;
+    function addToIt() {
+      const lines = withFinishedCount(paper, draft.lines());
+      draft.change({ lines, reference: `${reference.trim()}/${part.trim()}`, part: "" });
+      check();
+    }
+    const text = `“${reference}” is finished already. Your units can be added to those that it has.`;
+    return [text, ["Add to that count", addToIt]];
+  }
+
   function offer(reports) {
+    const [firstAt] = adviceIn(reports, "first_booked_at");
+    if (firstAt && !hasFirstTime && !valuesOf(draft.details).happened_at) {
+      hasFirstTime = true;
+      draft.change({ happened_at: localTime(firstAt) });
+      return check();
+    }
     columns.show(reports[0].columns);
     if (kind.isCount && adviceIn(reports, "doubled").length) question.hidden = false;
     order.offer(reports);
     const due = reports
       .flatMap((one) => one.lines)
       .filter((one) => !["already_booked", "recount"].includes(one.status));
-    const details = describe(reports, kind);
+    const details = describeAs(reports, valuesOf(draft.details));
     const skipped = skippedWarning(kind, reports, valuesOf(draft.details));
     if (!due.length) {
       return show("warn", ["Nothing is left to book.", skipped], details, ["Preview", check]);
@@ -320,11 +372,18 @@ export function page({ id, query, signal }) {
       ` The file is taken as counted at ${time(fileTime)}, when it was saved. If you have ` +
         "counted earlier, fill in “Counted at”, so that the sales since then are kept.";
     const changed = kind.isCount && !file && movedWarning(draft.lines());
-    // The rows of a file can have their own locations.
-    const where = due.every((line) => line.location === place.at) ? place.text : "";
-    const action = [`Book ${count(due.length, "item")}${where}`, start];
+    const redated =
+      hasFirstTime &&
+      valuesOf(draft.details).happened_at &&
+      " This note was booked before and undone, and the shelf was counted since. So “Arrived at” " +
+        "has the time of that booking. Change it only if the goods came after the count.";
+    const entered = file ? null : new Set(draft.lines().map(({ id }) => String(id)));
+    const asked = lossQuestion(reports, valuesOf(draft.details), entered);
     const prefix = ["This is a preview. ", moved && `The goods have moved ${moved.words}. `];
-    showDraft(prefix, [warning, changed, skipped], details, action);
+    const warnings = [warning, changed, skipped, redated, asked?.text];
+    const action = asked?.consent ?? `Book ${count(due.length, "item")}${whereOf(due)}`;
+    const both = asked?.canKeepBoth && h("div.row", button("Keep both parts", keepBothParts));
+    showDraft(prefix, warnings, [both, details], [action, startBooking]);
   }
 
   function refuse(problem, suffix) {
@@ -346,9 +405,10 @@ export function page({ id, query, signal }) {
     }
     // The message names only the first rows.
     const isAboutRows = ["not_found", "out_of_stock"].includes(problem.code);
-    const rows = isAboutRows && problem.errors?.map((one) => h("li", one.detail));
+    const rows = isAboutRows && problem.errors?.map((one) => h("li", plain(one.detail)));
     const list = rows?.length > 1 && h("ul", rows);
-    show("bad", [reword(problem, draft.details), suffix], list, again);
+    const isUnused = file && problem.errors?.[0]?.pointer === "/location" && problem.status === 422;
+    show("bad", [isUnused ? LOCATION_UNUSED : reword(problem, draft.details), suffix], list, again);
   }
 
   async function check() {
@@ -359,6 +419,8 @@ export function page({ id, query, signal }) {
     show("plain", "Checking…");
     try {
       if (file) fileTime ??= await savedAt(file);
+      const late = await askAboutLatePart();
+      if (late) return own === edits && show("warn", late[0], null, late[1]);
       for (const send of requests(true)) if (own === edits) reports.push(await send());
       if (own === edits) offer(reports);
     } catch (problem) {
@@ -367,7 +429,7 @@ export function page({ id, query, signal }) {
   }
 
   /** A scan that is still being looked up is missing from the preview, which is then repeated. */
-  function start() {
+  function startBooking() {
     if (!draft.details.reportValidity()) return;
     const own = edits;
     status.focus();
@@ -403,18 +465,23 @@ export function page({ id, query, signal }) {
     const { reference, part } = values;
     const unmark = !file && draft.markSent(reference);
     show("plain", "Booking…");
+    const name = kind.isSetting ? "Minimums" : reference;
+    const endPending = showPending(name);
     try {
       while (reports.length < sends.length) reports.push(await sends[reports.length]());
+      const where = whereOf(reports.flatMap((one) => one.lines));
+      const details = describeAs(reports, values);
       forgetAnswer();
       if (!file) draft.removeBooked(lines);
       else if (!signal.aborted) clear();
       const skipped = skippedWarning(kind, reports, values);
-      const result = part?.trim()
-        ? `The part “${part}” is kept. After the last part, finish “${reference}” under “Papers”.`
-        : `“${reference}” is booked.`;
+      const next = `After the last part, finish “${reference}” under “Stock history”.`;
+      const done = kind.isSetting ? "The minimums are set" : `“${name}” is booked`;
+      const kept = `The part “${part}” is kept${where}. ${next}`;
+      const result = part?.trim() ? kept : `${done}${where}.`;
       const [tone, message] = [skipped ? "warn" : "good", [result, skipped]];
       if (signal.aborted) notify(tone, message);
-      else show(tone, message, describe(reports, kind));
+      else show(tone, message, details);
       if (again && !signal.aborted) offerRelease(reference, reports, again);
     } catch (problem) {
       if (unmark && !reports.length && problem.outcome === "not_applied") unmark();
@@ -425,13 +492,33 @@ export function page({ id, query, signal }) {
       if (problem.status < 500 && !problem.retryable) refuse(problem, reports.length > 0 && advice);
       else show("warn", problem.message + advice, null, retry);
     }
+    endPending();
     inputs.inert = question.inert = order.element.inert = false;
   }
 
+  /** Takes over the sheet of the place that was chosen before. */
+  function moveIn() {
+    if (start.key !== draft.key && start.draft.lines.length) keepDraft(start.key, null);
+    // A change of the stock between two scans was one at the other place.
+    const lines = start.draft.lines.map((line) => ({ ...line, stock: undefined, moved: 0 }));
+    if (file) draft.detach();
+    if (file || lines.length) draft.change({ ...start.draft, lines });
+    if (file) patch(fileName, file.name);
+  }
+
   takeScans(signal, add);
+  place.leaving = () => ({ key: draft.key, draft: draft.state(), file, fileTime });
+  place.settle();
+  if (start.key) moveIn();
   invalidate();
+  if (file) check();
+  if (start.query.has("refill") || start.query.has("fill")) {
+    const complain = ({ message }) => notify("bad", `No lines are filled in. ${message}`);
+    fillIn(start.query).catch((problem) => signal.aborted || complain(problem));
+  }
   const about = [kind.about, kind.isCount && countingRule(signal)];
-  const papers = linkButton(url(kind.path.slice("/v1".length), { location: place.at }), "Papers");
+  const history = url(kind.path.slice("/v1".length), { location: isClerk() ? null : place.at });
   const result = h("div.card", status, question, order.element, outcome);
-  return [heading(kind.title, about, papers), inputs, result];
+  const top = heading(kind.title, about, !kind.isSetting && linkButton(history, "Stock history"));
+  return [top, inputs, result];
 }

@@ -10,6 +10,15 @@ import { can } from "./token.js";
 /** The number of `hue` classes in style.css. */
 const HUES = 6;
 
+/** Whether a new order could get a unit. */
+export const isForSale = ({
+  active,
+  track_stock,
+  available,
+  backordered = 0,
+  backorder_limit = 0,
+}) => active !== false && (track_stock === false || available > 0 || backorder_limit > backordered);
+
 export const saleFields = () => [
   units("Quantity", "quantity", { max: 1_000_000 }),
   field("Customer (optional)", "customer"),
@@ -37,16 +46,19 @@ export function sale(item, currency) {
     hint.textContent = each();
     return `The price has changed to ${each()}. Send the form again to accept it.`;
   }
-  return { hint, body, explain };
+  const effect = ({ quantity }) =>
+    `Total: ${money(BigInt(price) * BigInt(Math.trunc(quantity)), currency)}`;
+  return { hint, body, explain, effect };
 }
 
 export const placed = (order) => [
   link(`/orders/${order.id}`, `Order ${order.id}`),
   ` is placed, for ${money(order.total_cents, order)}.`,
+  order.pickup_location && " When the customer takes the goods, press “Hand over” on that order.",
 ];
 
 export function buy(item, currency) {
-  const { hint, body, explain } = sale(item, currency);
+  const { hint, body, explain, effect } = sale(item, currency);
   ask({
     action: "Buy",
     subject: withSku(item),
@@ -54,6 +66,7 @@ export function buy(item, currency) {
     fields: saleFields(),
     request: (values) => prepare("POST", "/v1/orders", body(values)),
     explain,
+    effect,
     done: placed,
   });
 }
@@ -68,7 +81,9 @@ function tile(item, currency, topics) {
     h(
       "div.offer",
       h("div", h("p.price", money(item.price_cents, currency)), availability(item)),
-      can("order") && button("Buy", () => buy(item, currency), { about: item.title }),
+      can("order") &&
+        isForSale(item) &&
+        button("Buy", () => buy(item, currency), { about: item.title }),
     ),
   );
 }

@@ -3,12 +3,21 @@
 
 import { Problem, get, hasShipments, list, prepare, readAt } from "./api.js";
 import { amount, ask, askAbout, askAfter, units } from "./dialog.js";
-import { button, field, h } from "./dom.js";
+import { button, field, h, select } from "./dom.js";
 import { newGoodsBox, newGoodsOf } from "./doubled.js";
 import { count, money, number, signed, time, toCents, withSku } from "./format.js";
-import { dismissWithheld } from "./item-locations.js";
-import { MAIN, hasLocations, locationSelect, onHandAt, ownLocation, titleOf } from "./locations.js";
-import { can, canAt } from "./token.js";
+import { dismissWithheld, setMinimum } from "./item-locations.js";
+import {
+  MAIN,
+  atLocation,
+  hasLocations,
+  locationSelect,
+  onHandAt,
+  ownLocation,
+  titleOf,
+} from "./locations.js";
+import { LOSSES, reasonOf } from "./reasons.js";
+import { can, canAt, isClerk, sees, token } from "./token.js";
 import { notify } from "./write.js";
 
 /** Unbooked and withheld units count as back-ordered, but no customer waits for them. */
@@ -31,10 +40,21 @@ const referenceField = () => field("Reference (optional)", "reference");
 const locationField = (item, chosen) =>
   locationSelect("Location", chosen || ownLocation(), {
     textOf: (name) => `${titleOf(name)} (${number(onHandAt(item, name))} on hand)`,
+    isOwn: true,
   });
-const onHand = ({ title, stock, ...item }) =>
-  `“${title}” has ${count(stock, "unit")} on hand${hasLocations() ? " in all locations" : ""}.` +
-  (awaited(item) ? ` Customers wait for ${number(awaited(item))}.` : "");
+/** The result of a form that has booked at `place`. */
+function onHand(item, place) {
+  const here = `“${item.title}” has ${count(onHandAt(item, place), "unit")} on hand`;
+  const all = hasLocations() ? `${atLocation(place)}, and ${number(item.stock)} in all` : "";
+  return `${here}${all}.${awaited(item) ? ` Customers wait for ${number(awaited(item))}.` : ""}`;
+}
+
+/** What a form does to its shelf. `unitsAfter` gets the units before. */
+function shelfEffect(item, place, unitsAfter) {
+  const before = onHandAt(item, place);
+  return `On hand${atLocation(place)}: ${number(before)} → ${number(unitsAfter(before))}`;
+}
+
 /** The moment at which a form has read its item. */
 const openedAt = (item) => new Date(readAt(item)).toISOString();
 
@@ -42,13 +62,13 @@ const MOVEMENTS_SHOWN = 3;
 
 /** The newest rows of the ledger, in which a clerk sees a delivery that a colleague has booked. */
 async function lastMovements(item) {
-  if (!can("read")) return null;
+  if (!sees.books()) return null;
   const filter = { sales: false };
   const { rows } = await list(`/v1/items/${item.id}/ledger`, "rows", filter, MOVEMENTS_SHOWN);
   const movement = ({ at, delta, reason, reference, note, location }) =>
     h(
       "li",
-      [`${signed(delta)} ${reason} `, location && `at ${titleOf(location)} `],
+      [`${signed(delta)} ${reasonOf(reason)} `, location && `at ${titleOf(location)} `],
       h("span.muted", time(at)),
       h("p", [reference, note].filter(Boolean).join(" · ")),
     );
@@ -83,22 +103,24 @@ async function deliveryForm({ id }, place) {
     ],
     request: ({ delta, reference, location }) => {
       const body = { reason: "received", delta: +delta, reference: reference.trim(), location };
+      place = location;
       return prepare("POST", `${path}/stock`, body);
     },
     explain: ({ code }) =>
       code in USED_NOTE && `${USED_NOTE[code]} A further pallet needs its own reference.`,
-    done: onHand,
+    effect: ({ delta, location }) => shelfEffect(item, location, (units) => units + +delta),
+    done: (stored) => onHand(stored, place),
   };
 }
 
 /** The write-offs that were booked after this version of the item. */
 async function writeOffsSince({ id, version }, cursor) {
-  if (!can("read")) return [];
+  if (!sees.books()) return [];
   const page = await get(`/v1/items/${id}/ledger`, { sales: false, cursor });
   const newer = page.rows.filter(({ index }) => index > version);
   const hasMore = newer.length === page.rows.length && page.next_cursor;
   const others = hasMore ? await writeOffsSince({ id, version }, page.next_cursor) : [];
-  return [...newer.filter(({ reason }) => reason === "damaged"), ...others];
+  return [...newer.filter(({ reason }) => reason in LOSSES), ...others];
 }
 
 /** Takes the place of the version. A retry does not look again, or it would find its own row. */
@@ -129,8 +151,8 @@ function unlessWrittenOff(item, place, send) {
 
 async function writeOffForm(item, place) {
   const at = openedAt(item);
-  function request({ delta, reference, note, location }) {
-    const body = { delta: -delta, reason: "damaged", reference: reference?.trim() || undefined };
+  function request({ delta, reason, reference, note, location }) {
+    const body = { delta: -delta, reason, reference: reference?.trim() || undefined };
     body.note = note?.trim() || undefined;
     body.location = place = location;
     // With a time, no lack of stock refuses it. More units than the form showed are a typing error.
@@ -144,7 +166,7 @@ async function writeOffForm(item, place) {
     }
     if (code !== "out_of_stock") return null;
     const most = number(onHandAt(item, place));
-    return `“Damaged units” must be at most ${most}. If more are missing, use “Count”.`;
+    return `“Lost units” must be at most ${most}. If more are missing, use “Count”.`;
   }
   return {
     action: "Write off",
@@ -153,13 +175,15 @@ async function writeOffForm(item, place) {
     state: await lastMovements(item),
     fields: [
       locationField(item, place),
-      units("Damaged units", "delta", { value: null }),
+      units("Lost units", "delta", { value: null }),
+      select("Reason", "reason", LOSSES),
       referenceField(),
       field("Note (optional)", "note"),
     ],
     request,
     explain,
-    done: onHand,
+    effect: ({ delta, location }) => shelfEffect(item, location, (units) => units - +delta),
+    done: (stored) => onHand(stored, place),
   };
 }
 
@@ -195,13 +219,13 @@ async function countForm(item, place) {
     advice: `It has ${describeStock(item)}. Count it again.`,
     fields: [locationField(item, place), counted, referenceField(), asks && newGoodsBox()],
     request,
-    done: (stored) => [onHand(stored), ` ${asOf}`, withheld(stored)],
+    effect: ({ set, location }) => shelfEffect(item, location, () => Number(set)),
+    done: (stored) => [onHand(stored, place), ` ${asOf}`, withheld(stored)],
   };
 }
 
 /** Opens the form that counts an item at the location `place`. */
-export const countAt = ({ id }, place) =>
-  askAbout("item", id, (item) => countForm(item, place));
+export const countAt = ({ id }, place) => askAbout("item", id, (item) => countForm(item, place));
 
 function setPrice(item, currency) {
   ask({
@@ -218,12 +242,15 @@ function setPrice(item, currency) {
 /** The forms propose the location `place`, if there is one. */
 export function stockActions(item, currency, place) {
   if (!canAt("stock")) return null;
+  if (isClerk() && hasLocations()) place = token.location;
   const about = item.title;
+  const hasMinimums = can("stock") && hasLocations();
   const writeOff = () => askAbout("item", item.id, (item) => writeOffForm(item, place));
   return [
     button("Receive", () => askAfter(deliveryForm(item, place)), { about }),
     button("Write off", writeOff, { about }),
     button("Count", () => countAt(item, place), { about }),
+    hasMinimums && button("Set minimum", () => setMinimum(item, place), { about }),
     can("stock") && button("Set price", () => setPrice(item, currency), { about }),
   ];
 }

@@ -1,59 +1,101 @@
 // @ts-check
 // Today's work at a glance: how many orders and items need a clerk, with links to their lists.
 
-import { get, list, storeTime } from "./api.js";
+/** @import { ChannelList, OpenOrders } from "../../../client/typescript/src/openapi.js" */
+
+import { get, list, storeTime, url } from "./api.js";
 import { h, patch, stats } from "./dom.js";
 import { count } from "./format.js";
 import { poll } from "./live.js";
-import { isClerk, isConfined, token } from "./token.js";
+import { hasLocations } from "./locations.js";
+import { can, isClerk, sees, token } from "./token.js";
 
 const POLL_MS = 5000;
-/** The API has no totals, so the page counts rows. */
+/** The API has no totals of items and reservations, so the page counts their rows. */
 const COUNTED_MAX = 100;
 const REFUSED_MS = 86_400_000;
-const WORK = [
-  ["To ship", "order", { fulfillment: "ready" }, "#/orders?state=ready"],
-  ["Waiting for stock", "order", { fulfillment: "waiting" }, "#/orders?state=waiting"],
-  ["To reorder", "item", { reorder: true }, "#/stock?available_below=reorder"],
-  // The items that will soon refuse customers come first.
-  ["Below zero", "item", { below_zero: true }, "#/stock?available_below=below_zero&sort=available"],
-];
+const ORDER_TILES = { to_ship: "To ship", to_collect: "To collect", waiting: "Waiting for stock" };
 
-/** The further work of the token's location. */
-const workAt = (name) => [
-  ["To collect", "order", { pickup_location: name }, `#/orders?pickup_location=${name}`],
-  ["Put aside", "reservation", { pickup_location: name }, `#/reservations?pickup_location=${name}`],
-];
+/** @typedef {[string, Element | null]} Tile */
 
-/** The tiles of the channels, which appear only while there is work. */
-async function ofChannels(signal) {
-  if (isConfined()) return [];
-  const { channels } = await get("/v1/channels", {}, signal);
-  const isRefused = ({ refusals: [newest] }) =>
-    newest && storeTime() - Date.parse(newest.last_at) < REFUSED_MS;
-  const unknown = channels.reduce((sum, row) => sum + row.unknown_orders, 0);
-  return [
-    ["Unknown SKUs", unknown, "order"],
-    ["Refused", channels.filter(isRefused).length, "token"],
-  ].map(([name, number, noun]) => [name, number ? linked(name, count(number, noun)) : null]);
+/** @returns {Tile} */
+function tile(name, text, path, isDone = false) {
+  const attributes = { href: `#${path}`, "aria-label": `${name}: ${text}` };
+  return [name, h(isDone ? "a.done" : "a", attributes, text)];
 }
 
-const linked = (name, text, href = "#/channels", isDone = false) =>
-  h(isDone ? "a.done" : "a", { href, "aria-label": `${name}: ${text}` }, text);
+/**
+ * @param {string | undefined} location
+ * @param {AbortSignal} signal
+ */
+async function ofOrders(location, signal) {
+  if (!sees.orders()) return [];
+  /** @type {OpenOrders} */
+  const { groups } = await get("/v1/open-orders", {}, signal);
+  const here = groups.filter((group) => !location || group.fulfillment_location === location);
+  const states = Object.entries(ORDER_TILES);
+  return states
+    .filter(([state]) => state !== "to_collect" || hasLocations())
+    .map(([state, name]) => {
+      const own = here.filter(({ fulfillment }) => fulfillment === state);
+      const orders = own.reduce((sum, group) => sum + group.orders, 0);
+      return tile(name, count(orders, "order"), url("/orders", { state, location }), !orders);
+    });
+}
 
-export function today(page) {
-  const all = token?.location ? [...WORK, ...workAt(token.location)] : WORK;
-  const work = all.filter(([, noun]) => noun !== "order" || !isClerk());
-  const unknown = Object.fromEntries(work.map(([name]) => [name, "…"]));
-  const view = h("section.today", { "aria-label": "Today’s work" }, stats(unknown));
-  poll(page, POLL_MS, async (signal) => {
-    async function tile([name, noun, filter, href]) {
-      const { rows, hasMore } = await list(`/v1/${noun}s`, `${noun}s`, filter, COUNTED_MAX, signal);
-      const text = hasMore ? `${rows.length}+ ${noun}s` : count(rows.length, noun);
-      return [name, linked(name, text, href, !rows.length)];
-    }
-    const tiles = await Promise.all([Promise.all(work.map(tile)), ofChannels(signal)]);
-    patch(view, stats(Object.fromEntries(tiles.flat())));
+/**
+ * @param {string | undefined} location
+ * @param {AbortSignal} signal
+ */
+function ofLists(location, signal) {
+  async function counted(name, noun, filter, path) {
+    const { rows, hasMore } = await list(`/v1/${noun}s`, `${noun}s`, filter, COUNTED_MAX, signal);
+    const text = hasMore ? `${rows.length}+ ${noun}s` : count(rows.length, noun);
+    return tile(name, text, path, !rows.length);
+  }
+  const items = (name, level, sort) => {
+    const path = url("/stock", { location, available_below: level, sort });
+    return counted(name, "item", { location, [level]: true }, path);
+  };
+  const aside = { pickup_location: location };
+  return Promise.all([
+    items(location ? "To refill" : "To reorder", "reorder"),
+    // The items that will soon refuse customers come first.
+    items("Needs a count", "below_zero", "available"),
+    ...(location && sees.reservations()
+      ? [counted("Put aside", "reservation", aside, url("/reservations", aside))]
+      : []),
+  ]);
+}
+
+/**
+ * The tiles of the channels, which appear only while there is work.
+ * @param {AbortSignal} signal
+ */
+async function ofChannels(signal) {
+  if (!can("read")) return [];
+  /** @type {ChannelList} */
+  const { channels } = await get("/v1/channels", {}, signal);
+  const refused = channels.filter(
+    ({ refusals: [newest] }) => newest && storeTime() - Date.parse(newest.last_at) < REFUSED_MS,
+  );
+  const unknown = channels.reduce((sum, row) => sum + row.unknown_orders, 0);
+  return [
+    unknown > 0 && tile("Unknown SKUs", count(unknown, "order"), "/channels"),
+    refused.length > 0 && tile("Refused", count(refused.length, "token"), "/channels"),
+  ].filter(Boolean);
+}
+
+/**
+ * @param {AbortSignal} page
+ * @param {() => string | undefined} place The chosen location. A clerk's work is at the own one.
+ */
+export function today(page, place) {
+  const element = h("section.today", { "aria-label": "Today’s work" }, stats({ Today: "…" }));
+  const refresh = poll(page, POLL_MS, async (signal) => {
+    const location = (isClerk() && hasLocations() ? token.location : place()) || undefined;
+    const parts = [ofOrders(location, signal), ofLists(location, signal), ofChannels(signal)];
+    patch(element, stats(Object.fromEntries((await Promise.all(parts)).flat())));
   });
-  return view;
+  return { element, refresh };
 }

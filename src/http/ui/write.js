@@ -2,11 +2,33 @@
 
 import { KEY_FORGOTTEN } from "./api.js";
 import { button, h, patch } from "./dom.js";
+import { messageOf } from "./refusal.js";
 
 const notices = document.querySelector("#notices");
 /** The writes in flight or with an unknown outcome. Their keys exist only in this page. */
 const unsettled = new Set();
-const clearSuccess = () => notices.querySelector(".good")?.remove();
+const clearSuccess = () => notices.querySelectorAll(".good").forEach((one) => one.remove());
+/** Most writes are answered before a notice could be read. */
+const PENDING_MS = 500;
+
+/** The names of the writes that must not be entered again. */
+export const unsettledNames = () => [...unsettled].map(({ name }) => name);
+
+/** Keeps a write in view until the returned function is called, whichever page is open. */
+export function showPending(name) {
+  const notice = h("div.notice.plain", h("p", `“${name}” is being sent. Do not enter it again.`));
+  const timer = setTimeout(() => notices.append(notice), PENDING_MS);
+  return () => {
+    clearTimeout(timer);
+    notice.remove();
+  };
+}
+
+/** The next person at this browser must not read them, and has no token to retry a write. */
+export function clearNotices() {
+  notices.replaceChildren();
+  unsettled.clear();
+}
 
 addEventListener("beforeunload", (event) => {
   if (unsettled.size) event.preventDefault();
@@ -22,14 +44,15 @@ export async function write(attempt) {
   // An earlier success could be taken for the outcome of this write.
   clearSuccess();
   try {
-    notify("good", attempt.done(await attempt.send()));
+    const reply = await attempt.send().finally(showPending(attempt.name));
+    addNotice("good", attempt.done(reply));
     document.dispatchEvent(new Event("written"));
   } catch (problem) {
     if (problem.outcome === "applied") {
-      notify("good", `${attempt.name}: done. ${problem.message}`);
+      addNotice("good", `${attempt.name}: done. ${problem.message}`);
     } else if (problem.outcome === "not_applied") {
       unsettled.delete(attempt);
-      const reason = (await attempt.explain?.(problem)) || problem.message;
+      const reason = (await attempt.explain?.(problem)) || messageOf(problem);
       // After "The order has changed", the usual sentence would read as a contradiction.
       const isConflict = problem.code === "version_mismatch";
       const result = isConflict ? "Your entry was not stored." : "Nothing was changed.";
@@ -73,9 +96,14 @@ function offerRetry(attempt, problem) {
   setTimeout(() => notice.querySelector("button")?.focus());
 }
 
-/** Replaces the last success. Other notices stay until they are dismissed. */
+/** Replaces the earlier successes. Other notices stay until they are dismissed. */
 export function notify(tone, message, action) {
   clearSuccess();
+  return addNotice(tone, message, action);
+}
+
+/** Of two writes that were in flight together, neither result replaces the other. */
+function addNotice(tone, message, action) {
   const notice = h(
     `div.notice.${tone}`,
     h("p", message),

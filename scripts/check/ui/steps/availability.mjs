@@ -38,7 +38,7 @@ async function openSheet(path, title) {
 }
 
 async function addLine(sku, Units) {
-  await fill(page, { "SKU or item": sku, Units });
+  await fill(page, { "SKU or title": sku, Units });
   await press(page, "Add");
   await see(page, ".sheet", sku);
   await press(page, /^Preview/);
@@ -89,7 +89,7 @@ export async function belowZeroBeginsWithFewestUnits() {
     await api("POST", "/v1/orders", { ...sale, lines: [{ sku, quantity: 1 }] });
   }
   await open(page, "/");
-  await page.getByRole("link", { name: /^Below zero: [1-9]/ }).click();
+  await page.getByRole("link", { name: /^Needs a count: [1-9]/ }).click();
   await page.locator("[name=sort] [value=available][selected]").waitFor({ state: "attached" });
   await see(page, "tbody", /VASE-3.*1 available.*VASE-4.*4 available.*VASE-2.*8 available/);
 }
@@ -176,7 +176,7 @@ export async function pastTransferAsksAboutCount() {
     await countIn("town", sku, 2);
     await openSheet("/move?location=main&to=town", "Move goods");
     await fill(page, { Reference: `T-${sku}` });
-    await page.getByLabel("This paper").selectOption("Has already happened");
+    await page.getByLabel("Type").selectOption("Has already happened");
     await addLine(sku, "2");
     await settle(page, "before that count, or since?");
     assert.doesNotMatch(await page.locator("main").innerText(), /happened.at/);

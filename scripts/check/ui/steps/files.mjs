@@ -21,7 +21,7 @@ import {
 export async function droppedSpreadsheetIsImported() {
   await open(second, "/shop?q=matcha");
   await open(page, "/stock");
-  await page.getByRole("link", { name: "Import and export" }).click();
+  await press(page, "Import and export", "link");
   await see(page, "h1", "Import and export");
   const table = "sku;title;topic;price\nT-1;Sencha;Tea;12,50\nT-2;Assam;Tea;free\n";
   await drop(page, "tea.csv", Buffer.from(table));

@@ -77,7 +77,7 @@ export async function backButtonKeepsRowsAndPosition() {
 
 export async function itemIsCreatedEditedAndDeactivated() {
   await open(phone, "/stock");
-  const values = { Title: "Teapot", Topic: "Pots", SKU: "4006381333931", Price: "24,9" };
+  const values = { Title: "Teapot", Category: "Pots", SKU: "4006381333931", Price: "24,9" };
   await act(phone, "New item", { ...values, "Units on hand": "12" }, "Teapot is created");
   await phone.locator(".notice a").tap();
   await stat(phone, "Price", "€24.90");

@@ -34,7 +34,7 @@ async function choosePlace(value, name) {
 }
 
 async function preview(Units, expected = "This is a preview") {
-  await fill(page, { "SKU or item": "ARC-1", Units });
+  await fill(page, { "SKU or title": "ARC-1", Units });
   await press(page, "Add");
   await see(page, ".sheet", "ARC-1");
   await press(page, /^Preview/);
@@ -76,7 +76,7 @@ export async function goodsAreMoved() {
   await expectShelves({ main: 12, town: 6, van: 2 });
 }
 
-export async function draftStaysAtItsBranch() {
+export async function draftMovesWithItsLocation() {
   await open(page, "/stock");
   await see(page, "h1", /^Stock/);
   await choice(page).selectOption("town");
@@ -85,7 +85,7 @@ export async function draftStaysAtItsBranch() {
   await preview("5");
   await see(page, "[data-title=Difference]", /^-1$/);
   await choosePlace("main");
-  assert.equal(await page.locator(".sheet > *").count(), 0);
+  await see(page, ".sheet", "ARC-1");
   await choosePlace("town");
   await press(page, /^Preview/);
   await settle(page, "This is a preview");
@@ -104,7 +104,7 @@ export async function itemShowsItsShelves() {
   await see(page, "tr:first-child [data-title='On hand − committed']", /^22$/);
   await choice(page).selectOption("town");
   await see(page, "tr:last-child", /transfer from main.*\+66\D/);
-  await act(page, "Write off", { Damaged: "1" }, "21 units on hand");
+  await act(page, "Write off", { Lost: "1" }, "21 units on hand");
   await act(page, "Receive", { units: "2", Reference: "DN-10" }, "23 units on hand");
   await act(page, "Count", { Counted: "7" }, "21 units on hand");
   await expectShelves({ main: 12, town: 7, van: 2 });
@@ -195,7 +195,7 @@ export async function shelfBelowZeroHasRemedies() {
   const sale = { already_sold: true, handed_over: true, location: "town" };
   await api("POST", "/v1/orders", { ...sale, lines: [{ item: 40002, quantity: 2 }] });
   await open(page, "/");
-  await page.getByRole("link", { name: /^Below zero: [1-9]/ }).click();
+  await page.getByRole("link", { name: /^Needs a count: [1-9]/ }).click();
   await see(page, "tbody tr", /Wall lamp.*3 available.*2 below zero/);
   await page.getByRole("link", { name: "Wall lamp" }).click();
   await see(page, ".sum li", /− 2 below zero at town.*the transfer.*Count at High Street/);

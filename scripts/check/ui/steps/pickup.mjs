@@ -26,7 +26,8 @@ async function town() {
 
 export async function soldOutListBecomesTransfer() {
   const item = { title: "Rain coat", topic: "Coats", sku: "COAT-1", price_cents: 900, stock: 5 };
-  await api("PUT", `/v1${ITEM}`, { ...item, reorder_point: 1 });
+  await api("PUT", `/v1${ITEM}`, item);
+  await api("POST", "/v1/minimums", { location: "town", lines: [{ sku: "COAT-1", quantity: 2 }] });
   await open(page, "/stock?location=town&topic=Coats&available_below=1");
   await see(page, "tbody tr", /Rain coat.*Sold out/);
   await choice(page, "available_below").selectOption("reorder");
@@ -45,7 +46,7 @@ export async function soldOutListBecomesTransfer() {
 
 export async function unitIsPutAside() {
   await open(page, ITEM);
-  await act(page, "Put aside: High", { Customer: "Ada" }, "is put aside until");
+  await act(page, "Put aside: High", { Customer: "Ada" }, "is put aside at High Street until");
   assert.deepEqual(await town(), [2, 1, 1]);
   await open(page, "/reservations?pickup_location=town");
   await see(page, "tbody tr:only-child", /Rain coat.*Ada.*High Street/);
@@ -60,8 +61,8 @@ export async function orderIsMovedAndCollected() {
   await choice(dialog, "pickup_location").selectOption("town");
   await press(dialog, "Change pickup");
   await settle(page, "is to be collected at High Street");
-  await open(page, "/orders?pickup_location=town");
+  await open(page, "/orders?state=to_collect&location=town");
   await see(page, "tbody tr:only-child", "To collect at High Street");
-  await act(page, /^Hand over/, {}, "is shipped");
+  await act(page, /^Hand over/, {}, "is handed over at High Street");
   assert.deepEqual(await town(), [1, 1, 0]);
 }

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { readdirSync } from "node:fs";
-import { act, api, audit, open, origin, page, second, see, stat } from "../browser.mjs";
+import { act, api, audit, open, origin, page, phone, second, see, stat } from "../browser.mjs";
 
 const COMPRESSED_BYTES_MAX = 200_000;
 
@@ -59,10 +59,27 @@ export async function nodeServesPagesWithPolicy() {
   );
 }
 
-export async function facadeServesPagesWithoutNodes() {
+export async function outageIsOneBanner() {
   await open(page, "/cluster");
   await see(page, ".map", "Leader");
-  for (const name of ["node1", "node2", "node3"]) console.log(`@kill ${name}`);
+  await open(second, "/numbers");
+  await stat(second, "Orders a second", "[\\d.]+");
+  await open(phone, "/shop?topic=Long");
+  await phone.locator(".tile").last().scrollIntoViewIfNeeded();
+  const began = Date.now();
+  for (const name of ["node1", "node2"]) console.log(`@kill ${name}`);
+  await see(phone, "#connection", "Sales have stopped");
+  console.log(`the outage was in view after ${Date.now() - began} ms`);
+  assert((await phone.locator("#connection .note").boundingBox()).y >= 0);
+  await stat(second, "Orders a second", "–");
+  await see(page, "#connection", "Sales have stopped");
+  await page.locator(".map", { hasNotText: /Follower|Leader/ }).waitFor();
+  await page.getByRole("link", { name: "Download a backup" }).click();
+  await see(page, ".notice", "the store cannot send it now");
+}
+
+export async function facadeServesPagesWithoutNodes() {
+  console.log("@kill node3");
   await stat(page, "Leader", "Unknown");
   await page.reload();
   await see(page, "h1", "Cluster");

@@ -111,7 +111,7 @@ export async function deliveryFileIsBookedOnce() {
   await page.unrouteAll();
   await settle(page, "“note-2” is booked");
   await see(page, ".note", `No longer waiting as a result: Order ${id}`);
-  await fill(page, { Reference: "note-2", "SKU or item": "TEA-61", Units: "12" });
+  await fill(page, { Reference: "note-2", "SKU or title": "TEA-61", Units: "12" });
   await press(page, "Add");
   await preview(page, "Nothing is left to book");
   assert.equal(await onHand(161), 112);
@@ -276,7 +276,7 @@ export async function secondTabLeavesDetailsOfFile() {
   await page.evaluate(() => void window.open(location.href));
   const tab = await opened;
   async function addInTab() {
-    await fill(tab, { Reference: "aisle-7", "SKU or item": "TEA-312" });
+    await fill(tab, { Reference: "aisle-7", "SKU or title": "TEA-312" });
     await press(tab, "Add");
     await see(tab, ".sheet", "TEA-312");
   }

@@ -40,7 +40,7 @@ export async function keyboardSearchesAndBuys() {
 
 export async function refusalIsExplained() {
   await page.getByLabel("Search").fill("");
-  await page.getByLabel("Topic").selectOption("Misc");
+  await page.getByLabel("Category").selectOption("Misc");
   await see(page, "[role=status]", "2 items shown");
   await act(page, "Buy: Spring", { Quantity: "6" }, "5 available. Nothing was changed.");
   await page.keyboard.press("Escape");

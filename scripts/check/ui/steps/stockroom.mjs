@@ -23,7 +23,7 @@ const inTown = async () => {
 };
 
 /** After a reload, the page is drawn again when the locations arrive. */
-const seeLocations = () => see(page, "p", "Choose before you scan");
+const seeLocations = () => see(page, "select[name=location]");
 
 async function book(expected) {
   await press(page, /^Preview/);

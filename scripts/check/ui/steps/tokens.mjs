@@ -47,10 +47,10 @@ export async function tokenDecidesTheButtons() {
   await page.goto(`${secured}/ui/#/`);
   await see(page, ".stats", "To ship0 orders");
   await page.goto(`${secured}/ui/#/sales`);
-  await see(page, ".heading", "the orders of the channel pier");
+  await see(page, ".heading", "Your access does not include it");
   await press(page, "Sign out");
   await signIn(tokens.clerk.secret);
-  await see(page, ".heading", "the stock of its location");
+  await see(page, ".heading", "Your access does not include it");
   assert.deepEqual(await page.locator("header a:visible").allTextContents(), ["Stock"]);
   await press(page, "Sign out");
   for (const [scope, expected] of [
@@ -78,7 +78,8 @@ export async function tokenDecidesTheButtons() {
     const url = `${secured}/v1/tokens/${tokens.admin.name}`;
     return (await fetch(url, { method: "DELETE", headers })).status < 500;
   });
-  await see(page, "h1", "Sign in");
+  await see(page, ".note", `“${tokens.admin.name}” was revoked`);
+  assert.equal(await page.locator(".notice").count(), 0);
   console.log(`@kill ${node.name}`);
   console.log(`@start ${node.name}`);
   await until("the restart", async () => (await status("/")) === 200);
