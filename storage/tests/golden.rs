@@ -190,7 +190,7 @@ fn bound_promises_have_golden_bytes() {
         "10010102015403040000000c0001016300050607000000000000000000000001017401010172090000",
     );
     let bytes = b"\x01t\x01\x0a\x00\x00\x00\x01\x00\x01\x01\x02\x02\x03\x04";
-    let shelf: Shelf = codec::decode_form(Level::LATEST, bytes, "a shelf").unwrap();
+    let shelf: Shelf = codec::decode_form(Level::SERVED, bytes, "a shelf").unwrap();
     assert_eq!((shelf.units, shelf.bound()), (5, 10));
     check_sealed(&shelf, &format!("10{}", hex(bytes)));
 }

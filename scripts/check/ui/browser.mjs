@@ -60,8 +60,9 @@ export async function until(what, condition) {
 }
 
 /** A request beside the browser, retried through elections. */
-export async function api(method, path, body) {
+export async function api(method, path, body, token) {
   const headers = { "Content-Type": "application/json", "Idempotency-Key": randomUUID() };
+  if (token) headers.Authorization = `Bearer ${token.secret}`;
   let response, text;
   await until(`${method} ${path}`, async () => {
     response = await fetch(origin + path, { method, headers, body: JSON.stringify(body) });

@@ -40,8 +40,8 @@ export const lineOf = ({ sku }, quantity) => ({ sku, quantity });
 export const paper = (kind, reference, item, quantity, fields) =>
   api("POST", `/v1/${kind}`, { reference, lines: [lineOf(item, quantity)], ...fields });
 
-export const report = (reference, revision, lines, fields) =>
-  api("PUT", `/v1/channel-orders/${reference}`, { revision, lines, ...fields });
+export const report = (reference, revision, lines, fields, token) =>
+  api("PUT", `/v1/channel-orders/${reference}`, { revision, lines, ...fields }, token);
 
 /** A retry needs a new name, because the secret of a lost reply is gone. */
 export async function newToken(name, fields) {

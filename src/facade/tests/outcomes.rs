@@ -304,7 +304,9 @@ fn every_write_route_is_enumerated() {
         });
         operations.into()
     });
-    let writes = operations().filter(|(method, path)| {
+    // A link works once, so nothing repeats its use.
+    let repeated = operations().filter(|(_, path)| path != "/v1/sign-in");
+    let writes = repeated.filter(|(method, path)| {
         matches!(super::classified(method, &path.parse().unwrap()), Route::Write(_))
     });
     assert_eq!(enumerated, writes.map(|(method, path)| format!("{method} {path}")).collect());

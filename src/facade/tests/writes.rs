@@ -16,7 +16,7 @@ pub(super) fn is_repeatable(request: &UpstreamRequest) -> bool {
     parts.iter().any(|part| request.target.contains(part))
 }
 
-pub(super) const ALL: [Write; 58] = [
+pub(super) const ALL: [Write; 59] = [
     |_, _| request("POST", "/v1/orders", &order(1)),
     // The store records its refusal.
     |_, _| request("POST", "/v1/orders", &order(3)),
@@ -95,6 +95,7 @@ pub(super) const ALL: [Write; 58] = [
     |_, n| request("POST", "/v1/deliveries", &sheet(n)),
     |_, n| request("POST", "/v1/counts", &sheet(n)),
     |_, n| request("POST", "/v1/safety-stocks", &sheet(n)),
+    |_, n| request("POST", "/v1/minimums", &sheet(n)),
     |net, _| request("PUT", &location(net, "shop"), &json!({ "pooled": false })),
     |net, _| request("DELETE", &location(net, "shop"), &Value::Null),
     |net, n| {

@@ -118,7 +118,7 @@ function deductionTerm(item, deduction) {
   return term(
     `${kind} ${location}`,
     `− ${number(units)}`,
-    text,
+    location ? text.replace(` at ${location}`, ` at ${titleOf(location)}`) : text,
     promises(deduction),
     step && h("p.muted", plain(step)),
     countButtons(item, deduction),

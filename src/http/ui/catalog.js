@@ -19,7 +19,7 @@ const LEVELS = {
   "": "Any",
   [LOW_STOCK]: `Below ${LOW_STOCK}`,
   1: "Sold out",
-  reorder: "To reorder",
+  reorder: "To reorder or refill",
   below_zero: "Needs a count",
 };
 
@@ -53,7 +53,7 @@ export function catalog(context, render, [firstFilter, furtherFilter] = []) {
   const topic = topicSelect([], query.get("topic"));
   const search = field("Search", "q", {
     type: "search",
-    placeholder: "Title, SKU or number",
+    placeholder: "Title or SKU",
     value: query.get("q"),
     onkeydown,
   });

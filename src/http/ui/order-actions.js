@@ -231,7 +231,7 @@ function refundForm(order, change) {
       if (!lines.length && !shipping) return change("POST", "/return", body);
       return change("POST", "/refund", { ...body, lines, shipping });
     },
-    explain: (problem) => isAboutLines(problem) && `“Amount” must be at least ${money(1, order)}.`,
+    explain: (problem) => isAboutLines(problem) && `Enter at least ${money(1, order)}.`,
     done: refunded("refund"),
   };
 }

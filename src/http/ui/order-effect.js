@@ -1,7 +1,9 @@
 // @ts-check
 // What the change of an order does to shelves and money, from the order before and after it.
 
-/** @import { Order, OrderReturn, OrderShipment } from "../../../client/typescript/src/openapi.js" */
+/**
+ * @import { Order, OrderReturn, OrderShipment } from "../../../client/typescript/src/openapi.js"
+ */
 
 import { h } from "./dom.js";
 import { money, number, withSku } from "./format.js";

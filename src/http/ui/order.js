@@ -30,6 +30,8 @@ function state(order) {
   }
   if (order.fulfillment !== "shipped") return badge(order.already_sold ? "Sold" : "Placed", "good");
   if (order.pickup_location) return badge("Collected", "good");
+  // A channel order can be a till's receipt or a shop's parcel.
+  if (order.stock_only) return badge("Completed", "good");
   return badge(order.already_sold && !order.shipments ? "Sold" : "Shipped", "good");
 }
 

@@ -89,7 +89,7 @@ const sourceOf = ({ channel, actor, location }) =>
   [...new Set([channel, actor, titleOf(location)])].filter(Boolean).join(" · ") || null;
 
 const COLUMNS = [
-  ["Order", orderLink, "clipped"],
+  ["Order", orderLink, "name"],
   ["Sold", (order) => shortTime(order.happened_at ?? order.placed_at)],
   ["Items", contents, "wide clipped"],
   ["Customer", (order) => order.customer, "clipped"],
@@ -109,7 +109,7 @@ export function page(context) {
   const form = foldedFilters(
     () => restart(valuesOf(form)),
     [
-      input("Find", "q", { type: "search", placeholder: "Number, name, reference or SKU" }),
+      input("Find", "q", { type: "search", placeholder: "Number, name…" }),
       select("State", "state", STATES, query.get("state")),
     ],
     [

@@ -25,7 +25,7 @@ export function putAside(item, location) {
   ask({
     action: "Put aside",
     subject: `${withSku(item)} at ${titleOf(location)}`,
-    hint: "No other customer can get these units. The till sells them by the reservation’s number.",
+    hint: "Nobody else can buy these units. The till sells them by the reservation’s number.",
     fields: [
       units("Quantity", "quantity", { max: 1_000_000 }),
       field("Customer (optional)", "customer"),

@@ -7,6 +7,9 @@
 const FOR_PROGRAMS = /`|\(--|\s--[a-z]|\bpygmy [a-z]/;
 /** A quoted reference can have full stops. */
 const SENTENCE = /(?:"[^"]*"|.)+?(?:[.?](?= [^a-z])|$)\s*/gs;
+const TIME = /\d{4}-\d\d-\d\dT[\d:.]+Z/g;
+/** @type {Intl.DateTimeFormatOptions} */
+const LOCAL_TIME = { dateStyle: "medium", timeStyle: "short" };
 const TITLES_MAX = 10_000;
 
 /** @type {Map<string, string>} The titles in the last replies, by the numbers of their items. */
@@ -33,5 +36,6 @@ export function plain(text) {
     .replace(/`(\w+)`/g, (_, name) => `“${words(name)}”`)
     .replace(/^\/(?:\w+\/)*(\w+) /, (_, name) => `“${words(name)}” `)
     .replace(/\b[Ii]tem (\d+)\b/g, (all, id) => (titles.has(id) ? `“${titles.get(id)}”` : all))
+    .replace(TIME, (time) => new Date(time).toLocaleString(undefined, LOCAL_TIME))
     .trim();
 }

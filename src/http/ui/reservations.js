@@ -14,7 +14,7 @@ import { can, canAt, isBranch, isConfined, sees, token } from "./token.js";
 const SEARCHED_MAX = 1000;
 const SHOWN_MAX = 50;
 const LATE = "The reservation has expired. It is sold at these prices if its units are available.";
-const NEXT = "This makes an order. Its goods stay on the shelf until you press “Hand over” there.";
+const NEXT = "This makes an order. Its goods stay on the shelf until you press “Hand over”.";
 
 export function reserve(item, currency) {
   const { hint, body, explain, effect } = sale(item, currency);

@@ -32,7 +32,7 @@ export const KINDS = {
     path: "/v1/minimums",
     isSetting: true,
     title: "Set minimums",
-    about: "Below its minimum, a location lists an item under “To refill”. 0 removes a minimum.",
+    about: "Below its minimum, a location lists an item under “To refill”. 0 removes it.",
     unitsLabel: "Minimum",
   },
 };

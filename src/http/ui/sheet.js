@@ -338,7 +338,7 @@ function sheet(kind, place, start, signal) {
       draft.change({ lines, reference: `${reference.trim()}/${part.trim()}`, part: "" });
       check();
     }
-    const text = `“${reference}” is finished already. Your units can be added to those that it has.`;
+    const text = `“${reference}” is finished already. Your units can be added to it.`;
     return [text, ["Add to that count", addToIt]];
   }
 
@@ -375,7 +375,7 @@ function sheet(kind, place, start, signal) {
     const redated =
       hasFirstTime &&
       valuesOf(draft.details).happened_at &&
-      " This note was booked before and undone, and the shelf was counted since. So “Arrived at” " +
+      " This note was booked and undone, and the shelf was counted since. So “Arrived at” " +
         "has the time of that booking. Change it only if the goods came after the count.";
     const entered = file ? null : new Set(draft.lines().map(({ id }) => String(id)));
     const asked = lossQuestion(reports, valuesOf(draft.details), entered);

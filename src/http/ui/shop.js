@@ -54,7 +54,7 @@ export function sale(item, currency) {
 export const placed = (order) => [
   link(`/orders/${order.id}`, `Order ${order.id}`),
   ` is placed, for ${money(order.total_cents, order)}.`,
-  order.pickup_location && " When the customer takes the goods, press “Hand over” on that order.",
+  order.pickup_location && " When the goods are collected, press “Hand over” on that order.",
 ];
 
 export function buy(item, currency) {

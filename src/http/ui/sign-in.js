@@ -51,7 +51,7 @@ export function page({ query }) {
     history.replaceState(history.state, "", "#/sign-in");
   }
   if (code) return linkPage();
-  const ended = `You are signed out, because the token “${refusedName}” was revoked or has expired.`;
+  const ended = `You are signed out: the token “${refusedName}” was revoked or has expired.`;
   const result = h("div", { role: "alert" }, refusedName && h("p.note.warn", ended));
   /** @param {SubmitEvent} event */
   async function onsubmit(event) {

@@ -16,7 +16,7 @@ export const unsettledNames = () => [...unsettled].map(({ name }) => name);
 
 /** Keeps a write in view until the returned function is called, whichever page is open. */
 export function showPending(name) {
-  const notice = h("div.notice.plain", h("p", `“${name}” is being sent. Do not enter it again.`));
+  const notice = h("div.notice.plain", h("p", `“${name}” is being sent. Do not repeat it.`));
   const timer = setTimeout(() => notices.append(notice), PENDING_MS);
   return () => {
     clearTimeout(timer);

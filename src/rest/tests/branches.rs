@@ -143,7 +143,6 @@ async fn link_signs_one_device_in() {
 #[tokio::test]
 async fn earlier_level_refuses_what_it_lacks() {
     let store = Store::start_at(Level::SERVED).await;
-    store.add_items().await;
     let link = json!({ "name": "b", "scopes": ["read"], "sign_in_url": "http://a" });
     for request in [
         post("/v1/tokens", &json!({ "name": "a", "branch": true, "location": "main" })),

@@ -53,6 +53,18 @@ async fn open_orders_include_channel_orders() {
 }
 
 #[tokio::test]
+async fn order_without_progress_is_not_cancelled() {
+    let store = Store::start().await;
+    store.add_items().await;
+    ok(&store, put("/v1/policy/stock", &json!({ "commit_until_shipped": false }))).await;
+    for request in [buy(1, 1), buy(1, 1), post("/v1/orders/2/cancel", &json!({}))] {
+        ok(&store, request).await;
+    }
+    assert_eq!(ids(&store, "/v1/orders?cancelled=false").await, [1]);
+    assert_eq!(ids(&store, "/v1/orders?cancelled=true").await, [2]);
+}
+
+#[tokio::test]
 async fn late_report_is_listed_by_its_sale() {
     let store = lamps().await;
     let late = json!({ "revision": 1, "happened_at": minutes_ago(90), "lines": lamp(1) });
@@ -68,7 +80,11 @@ async fn late_report_is_listed_by_its_sale() {
 async fn channel_order_shows_parcels_and_returns() {
     let store = lamps().await;
     let (first, second) = (minutes_ago(4), minutes_ago(2));
-    let line = |units: u64, location: &str, at: &str| json!({ "sku": "L", "quantity": units, "shipped": units, "location": location, "happened_at": at });
+    let line = |units: u64, location: &str, at: &str| {
+        json!({
+            "sku": "L", "quantity": units, "shipped": units, "location": location, "happened_at": at
+        })
+    };
     let mut lines = json!([line(2, "town", &first), line(1, "main", &second)]);
     ok(&store, report("web:1", 1, &lines)).await;
     lines[1]["restocked"] = json!(1);

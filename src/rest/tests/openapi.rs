@@ -347,7 +347,10 @@ fn operations_name_each_scope_that_allows_them() {
         (
             "/v1/items",
             "get",
-            &["read", "order", "stock", "admin", "catalog", "checkout", "channel", "clerk", "shop"],
+            &[
+                "read", "order", "stock", "admin", "catalog", "checkout", "channel", "clerk",
+                "shop", "branch",
+            ],
         ),
     ] {
         let alternatives = scopes.iter().map(|scope| json!({ "token": [scope] }));

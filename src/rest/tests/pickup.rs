@@ -229,14 +229,14 @@ async fn filters_judge_the_shelf() {
         ("location=van&in_stock=false", true),
         ("location=van&available_below=1", true),
         ("location=town&in_stock=false", false),
-        ("location=town&reorder=true", true),
+        ("location=town&reorder=true", false),
         ("location=outlet&reorder=true", false),
         ("location=town&refill_from=*", false),
     ] {
         assert_eq!(listed(query).await.is_some(), is_listed, "{query}");
     }
-    let refills = listed("location=van&refill_from=*&reorder=true").await;
-    assert_eq!(refills.unwrap(), "4 4 3");
+    let refills = listed("location=van&refill_from=*&available_below=4").await;
+    assert_eq!(refills.unwrap(), "4 3 2");
     for request in [collect("/v1/orders", "town", 3), till("town", 3), buy(1, 2)] {
         ok(&store, request).await;
     }

@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 
 use super::{
     edits::assert_consistent,
-    facts::of,
+    facts::{of, table},
     locations::{believing_lamps, lamps, refused, shelves},
     shipping::ok,
 };
@@ -106,7 +106,8 @@ async fn order_is_served_in_parts() {
     let store = with_order(10).await;
     ok(&store, doubted("PO/1", "main", 5)).await;
     refused(&store, doubted("PO", "main", 5), Code::WrongState).await;
-    assert_eq!(ok(&store, doubted("PO/2", "main", 6)).await["advice"], Value::Null);
+    let advice = &ok(&store, doubted("PO/2", "main", 6)).await["advice"];
+    assert_eq!(table(advice, "code"), ["beyond_order"]);
     ok(&store, post("/v1/deliveries", &json!({ "reference": "PO/2", "undo": true }))).await;
     assert_eq!(ok(&store, doubted("PO/3", "main", 5)).await["advice"], Value::Null);
 }

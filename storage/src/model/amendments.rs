@@ -112,6 +112,14 @@ pub struct RefundSubject {
     pub(crate) follows_cancellation: bool,
 }
 
+impl Order {
+    /// The location that hands the order over or ships it: the one at which it is collected, or
+    /// else the one that its sale names, or else `main`.
+    pub fn fulfillment_location<'a>(&'a self, amendment: Option<&'a Amendment>) -> &'a Arc<str> {
+        amendment.and_then(|row| row.pickup_location.as_ref()).unwrap_or(self.source.shelf())
+    }
+}
+
 impl Return {
     fn of_credit(order: &Order, credit: &Credit) -> Self {
         Self {

@@ -5,8 +5,8 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    Amendment, Charged, Currency, Imported, ImportedKind, LogIndex, LogTimeMs, Metadata, Money,
-    OrderId, OrderLine, ReservationId, Source,
+    Charged, Currency, Imported, ImportedKind, LogIndex, LogTimeMs, Metadata, Money, OrderId,
+    OrderLine, ReservationId, Source,
 };
 use crate::disk::Since;
 
@@ -120,12 +120,6 @@ impl Order {
     /// When it was sold, which is earlier than its booking if a till or a shop reports it late.
     pub fn sold_ms(&self) -> LogTimeMs {
         self.source.time(self.date_ms())
-    }
-
-    /// The location that hands the order over or ships it: the one at which it is collected, or
-    /// else the one that its sale names, or else `main`.
-    pub fn fulfillment_location<'a>(&'a self, amendment: Option<&'a Amendment>) -> &'a Arc<str> {
-        amendment.and_then(|row| row.pickup_location.as_ref()).unwrap_or(self.source.shelf())
     }
 
     /// Whether it is the refund of a sale that the store does not have.

@@ -118,9 +118,10 @@ impl OrderListing {
     fn matches_state(&self, row: &FullOrder, is_cancelled: bool) -> bool {
         let location = row.order.fulfillment_location(row.amendment.as_deref());
         let is_void = || {
-            let mut lines = row.order.lines.iter().zip(row.progress());
+            let progress = row.progress();
+            let mut lines = row.order.lines.iter().zip(&progress);
             let has_none_left = lines.all(|(line, progress)| progress.cancelled >= line.quantity);
-            is_cancelled || has_none_left && !row.order.lines.is_empty()
+            is_cancelled || has_none_left && !progress.is_empty()
         };
         self.fulfillment_location.as_ref().is_none_or(|wanted| wanted == location)
             && self.is_void.is_none_or(|wanted| wanted == is_void())

@@ -63,7 +63,7 @@ export async function itemShowsItsSum() {
   await see(page, ".sum .muted", "Count this item at main");
   await see(page, `.sum a[href='#/orders/${order.id}']`, "WEB-5");
   await audit(page);
-  await act(page, "Count at main", { Counted: "6" }, "9 units on hand");
+  await act(page, "Count at main", { Counted: "6" }, "9 in all");
   await see(page, ".sum", /^9 on hand.*= 6 available$/);
   await page.getByRole("link", { name: /^Reservation \d+ · <b>cart<\/b>$/ }).click();
   await see(page, "h1", "Reservations");

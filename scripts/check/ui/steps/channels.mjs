@@ -70,6 +70,7 @@ export async function unitsAreCancelledAndRefunded() {
   const refund = await openForm(page, /^Refund/);
   await refund.getByLabel("Shipping").check();
   await fill(refund, { Vase: "1" });
+  await refund.getByLabel("Refund further units").check();
   await send(refund, "refund €16.90");
   assert.equal((await api("GET", path)).returns[1].tax_cents, 190);
   await see(page, ".timeline", /Units cancelled.*2 × Vase · 1 × Print.*1 × Vase · shipping/);
@@ -106,6 +107,7 @@ export async function recordedSaleLeavesReservationShort() {
 export async function expiredReservationIsSold() {
   const cart = { lines: [line(VASE, 1)], reference: "cart-3", ttl_seconds: 1 };
   await api("POST", "/v1/reservations", cart);
+  await page.getByLabel("State").selectOption("");
   await fill(page, { Find: "cart-3" });
   await see(page, "tbody tr:only-child", /cart-3.*expired/);
   await act(page, "Sell", {}, "is placed");
@@ -140,8 +142,8 @@ export async function channelOrderHasNoActions() {
   const lines = [{ sku: "TUNIC-M", quantity: 1, shipped: 1 }];
   const { order } = await api("PUT", "/v1/channel-orders/north:1", { revision: 1, lines });
   await open(page, `/orders/${order}`);
-  await see(page, ".heading", "Shipped");
-  await see(page, ".note", "Change this order in the system that has sold it");
+  await see(page, ".heading", "Completed");
+  await see(page, ".note", "change this order in the system that has sold it");
   assert.equal(await countButtons(/Return|Cancel|swap/), 0);
 }
 
@@ -166,7 +168,7 @@ export async function unknownSkuIsGivenToItem() {
   const gift = { revision: 1, lines: [{ sku: "GIFT-7", quantity: 1, shipped: 1 }] };
   await api("PUT", "/v1/channel-orders/north:gift", gift);
   await see(page, "tr", "GIFT-7");
-  await page.getByRole("button", { name: /Dismiss.*GIFT-7/ }).click();
+  await press(page, /Dismiss.*GIFT-7/);
   await press(dialog, "Dismiss");
   await see(page, ".notice", "1 order no longer wait");
   await open(page, "/sales");

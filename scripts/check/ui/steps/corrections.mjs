@@ -101,7 +101,7 @@ export async function droppedLineIsAQuestion() {
   });
   await open(page, "/deliveries?reference=DN-5");
   await follow(page, /^Replace$/);
-  await fill(page, { "The CUP": "3" });
+  await page.getByRole("spinbutton", { name: "The CUP" }).fill("3");
   await book(page, "” is booked");
   await expectShelves(cup, { main: 3 });
   await expectShelves(jar, { main: 6 });

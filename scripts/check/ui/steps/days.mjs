@@ -98,7 +98,7 @@ async function receiveCountAndMove(phone, coat, tag) {
   await follow(phone, "Stock history");
   await follow(phone, `DN-${tag}`);
   await follow(phone, /^Replace$/);
-  await fill(phone, { [coat.title]: "6" });
+  await phone.getByRole("spinbutton", { name: coat.title }).fill("6");
   await book(phone, `is booked at ${PORT}`);
 
   await open(phone, "/move");
@@ -240,11 +240,14 @@ export async function officeWorksAllMorning() {
     const kettle = await newItem(`KETTLE-${tag}`, { main: 10, port: 6 });
     const shipped = { sku: kettle.sku, quantity: 2, shipped: 2, location: "port" };
     const happened_at = new Date(Date.now() - 3 * 86_400_000).toISOString();
-    await report(`${channel}:81050`, 1, [shipped], { channel, happened_at });
-    await report(`${channel}:81050`, 2, [{ ...shipped, restocked: 1 }], { channel });
-    await report(`${channel}:81051`, 1, [lineOf(kettle, 3)], { channel });
-    await report(`${channel}:81052`, 1, [lineOf(kettle, 1)], { channel });
-    await report(`${channel}:81052`, 2, [], { channel });
+    const shop = await newToken(channel, { shop: true, channel, location: "any" });
+    const send = (number, revision, lines, fields) =>
+      report(`${channel}:${number}`, revision, lines, fields, shop);
+    await send(81050, 1, [shipped], { happened_at });
+    await send(81050, 2, [{ ...shipped, restocked: 1 }]);
+    await send(81051, 1, [lineOf(kettle, 3)]);
+    await send(81052, 1, [lineOf(kettle, 1)]);
+    await send(81052, 2, []);
     await whileSelling(tag, async () => {
       const office = await signedIn(viewport, { scopes: ["order", "stock"], location: "any" });
       await findWebOrders(office, kettle, channel);

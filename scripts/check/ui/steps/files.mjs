@@ -68,7 +68,7 @@ export async function columnsAreChosen() {
   await settle(page, "This is a preview");
 
   await drop(page, "new.csv", Buffer.from("SKU,Name,Price\nNEW-1,Tray,7\n"));
-  await press(page, "Create new items without a topic");
+  await press(page, "Create new items without a category");
   await see(page, "p.muted", "new items get Uncategorized");
 }
 

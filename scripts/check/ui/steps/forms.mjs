@@ -113,7 +113,7 @@ export async function refusalsUseLabelsAndCurrency() {
   const tooHigh = "“Amount” must be at most €21.20";
   await openOrder();
   await refuse(/^Refund/, { Amount: "99" }, tooHigh);
-  await refuse(/^Refund/, { Amount: "0" }, "“Amount” must be at least €0.01");
+  await refuse(/^Refund/, { Amount: "0" }, "Enter at least €0.01");
   await refuse(/^Ship/, { "Green tea": "0" }, "Enter at least one unit to ship");
   await act(page, /^Ship/, { Tracking: "x".repeat(999) }, "“Tracking number” is too long");
   await open(page, "/items/132");

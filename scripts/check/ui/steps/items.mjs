@@ -29,7 +29,7 @@ export async function stockIsManaged() {
   await act(page, "Count", { units: "72" }, "72 units on hand");
   await act(page, "Reserve", { Quantity: "2", Customer: "grace" }, "Reservation 2 is held");
   await stat(page, "Available", 70);
-  await page.getByRole("img", { name: "committed: between 72 and 140, last 72." }).waitFor();
+  await page.getByRole("img", { name: "Unsold units: between 72 and 140, last 72." }).waitFor();
   await page.getByRole("img", { name: "Price: between €14.90 and €17.25" }).waitFor();
   await audit(page);
   await act(page, "Release: reservation 2", {}, "Reservation 2 is released");

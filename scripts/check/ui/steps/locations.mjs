@@ -101,12 +101,12 @@ export async function draftMovesWithItsLocation() {
 export async function itemShowsItsShelves() {
   await open(page, ITEM);
   await act(page, "Set safety stock: High", { "Safety stock": "2" }, "keeps 2 units back");
-  await see(page, "tr:first-child [data-title='On hand − committed']", /^22$/);
+  await see(page, "[aria-label=Ledger] tr:first-child td.right.wraps", /^22$/);
   await choice(page).selectOption("town");
   await see(page, "tr:last-child", /transfer from main.*\+66\D/);
-  await act(page, "Write off", { Lost: "1" }, "21 units on hand");
-  await act(page, "Receive", { units: "2", Reference: "DN-10" }, "23 units on hand");
-  await act(page, "Count", { Counted: "7" }, "21 units on hand");
+  await act(page, "Write off", { Lost: "1" }, "21 in all");
+  await act(page, "Receive", { units: "2", Reference: "DN-10" }, "23 in all");
+  await act(page, "Count", { Counted: "7" }, "21 in all");
   await expectShelves({ main: 12, town: 7, van: 2 });
   await audit(page);
 }
@@ -196,12 +196,12 @@ export async function shelfBelowZeroHasRemedies() {
   await api("POST", "/v1/orders", { ...sale, lines: [{ item: 40002, quantity: 2 }] });
   await open(page, "/");
   await page.getByRole("link", { name: /^Needs a count: [1-9]/ }).click();
-  await see(page, "tbody tr", /Wall lamp.*3 available.*2 below zero/);
+  await see(page, "tbody tr", /Wall lamp.*3 available.*2 sold beyond the books/);
   await page.getByRole("link", { name: "Wall lamp" }).click();
-  await see(page, ".sum li", /− 2 below zero at town.*the transfer.*Count at High Street/);
+  await see(page, ".sum li", /− 2 below zero at High Street.*the transfer.*Count at High Street/);
   await api("POST", "/v1/items/40002/stock", { set: 0, reason: "count", location: "town" });
-  await see(page, ".sum li", "− 2 withheld after a count at town");
-  await see(page, "tr:first-child [data-title='On hand − committed']", /^5$/);
+  await see(page, ".sum li", "− 2 withheld after a count at High Street");
+  await see(page, "[aria-label=Ledger] tr:first-child td.right.wraps", /^5$/);
   await see(page, ".row", "2 units at High Street, counted");
   await audit(page);
   await act(page, "Offer again", {}, "5 units available");
@@ -219,7 +219,7 @@ export async function doubledUnitsNeedConsent() {
   }
   const available = async (id) => (await api("GET", `/v1/items/${id}`)).available;
   const consent = page.getByLabel("These goods are new");
-  const refusal = /to main already.* a reference of their own\./;
+  const refusal = /to main already\. That was on \d+ \w+ \d{4}.* their own reference\./;
   await open(page, `/items/${first}?location=town`);
   const delivery = await openForm(page, "Receive");
   await fill(delivery, { "Received units": "6", Reference: "DN-77" });
@@ -232,7 +232,7 @@ export async function doubledUnitsNeedConsent() {
   await fill(recount, { Counted: "3" });
   await consent.check();
   await press(recount, "Count");
-  await settle(page, "9 units on hand");
+  await settle(page, "9 in all");
   assert.equal(await available(first), 7);
 
   await open(page, "/receive?location=town");

@@ -158,6 +158,7 @@ export async function ordersAreFiltered() {
     return new Date(time).toISOString().slice(0, 10);
   };
   await open(phone, "/orders");
+  await press(phone, "Filters");
   await phone.getByLabel("State").selectOption("Cancelled");
   await expectOrders(phone, [1]);
   await phone.getByLabel("State").selectOption("Any");

@@ -52,7 +52,7 @@ export async function channelIsReportedAndFiltered() {
   await stat(page, "Total", "€16.95");
   const hasItem = async () => (await download(page, "Export sales by item")).includes("TEA-65");
   await until("the export", hasItem);
-  await page.getByRole("textbox", { name: "Channel" }).fill("web");
+  await open(page, `/sales?from=${date}&to=${date}&channel=web`);
   await see(page, ".empty", "No sales");
   for (const [path, title] of [
     ["/orders", "Orders"],
@@ -60,7 +60,7 @@ export async function channelIsReportedAndFiltered() {
   ]) {
     await open(page, path);
     await see(page, "h1", title);
-    await fill(page, { Channel: "town" });
+    await page.locator("select[name=channel]").selectOption("town");
     await see(page, "tbody tr:only-child", "town");
   }
   await see(page, "thead", "ReferenceHappenedChannel");

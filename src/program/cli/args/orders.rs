@@ -443,10 +443,18 @@ pub(in crate::cli) struct Orders {
 #[derive(Debug, Args)]
 pub(in crate::cli) struct ShowOrder {
     /// Its number, its reference, or # and the number that its shop has given it
-    #[arg(value_name = "NUMBER")]
+    #[arg(value_name = "NUMBER", value_parser = parse_order_name)]
     pub(in crate::cli) name: String,
     #[command(flatten)]
     pub(in crate::cli) reading: Reading,
+}
+
+/// A word without a digit is more likely the guess of a command, as in `pygmy order list`.
+fn parse_order_name(name: &str) -> Result<String, &'static str> {
+    if !name.contains(|character: char| character.is_ascii_digit()) {
+        return Err("it has no digit; `pygmy orders --reference` finds any reference");
+    }
+    Ok(name.to_owned())
 }
 
 #[derive(Debug, Args)]

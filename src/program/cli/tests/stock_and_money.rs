@@ -187,7 +187,9 @@ async fn if_version_becomes_if_match() {
 #[tokio::test]
 async fn filters_reach_their_parameters() {
     for (line, part) in [
-        ("orders --ready", "fulfillment=ready"),
+        ("orders --to-ship", "fulfillment=to_ship"),
+        ("orders --to-collect", "fulfillment=to_collect"),
+        ("orders --shop-number 1050", "shop_number=1050"),
         ("orders --waiting --sku RR-1", "sku=RR-1&fulfillment=waiting"),
         ("items --active", "active=true"),
         ("items --active false", "active=false"),

@@ -157,8 +157,8 @@ pub(super) struct Steps {
     pub(super) is_saved: bool,
     /// Whether a delivery has got the time of its undone booking.
     pub(super) is_backdated: bool,
-    /// The shelves of a saved count that stay as they are, because a paper without a time was booked
-    /// since, with their counted units.
+    /// The shelves of a saved count that stay as they are, because a paper without a time was
+    /// booked since, with their counted units.
     pub(super) undated: BTreeMap<ShelfKey, u64>,
 }
 

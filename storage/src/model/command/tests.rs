@@ -285,7 +285,10 @@ fn commands_after_sale_have_golden_bytes() {
     let mut with_stand_in = erase.clone();
     with_stand_in.orders[0].stand_in = Some("e".to_owned());
     let cases = [
-        (Command::Erase(with_stand_in), "11000019010000000103000000000500010165010100000000000000"),
+        (
+            Command::Erase(with_stand_in),
+            "1100001901000000010300000000050001016501010000000000000000",
+        ),
         (Command::AmendOrder(amend), "04000016030101014c0000"),
         (Command::ReturnUnits(returned), "040000170301070201000000000000"),
         (Command::ExtendReservation { id: 3, ttl_ms: 9 }, "040000180309"),
