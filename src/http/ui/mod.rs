@@ -46,7 +46,7 @@ macro_rules! files {
     };
 }
 
-static FILES: [File; 76] = files![
+static FILES: [File; 78] = files![
     "index.html",
     "icon.svg",
     "style.css",
@@ -122,7 +122,9 @@ static FILES: [File; 76] = files![
     "reasons.js",
     "sheet-entry.js",
     "sheet-kinds.js",
+    "sheet-requests.js",
     "sheet-start.js",
+    "sheet-warnings.js",
 ];
 
 /// The reply to a `GET` of `/ui` or a path below it.

@@ -17,7 +17,11 @@ export const stepFields = ({ isCount, isTransfer }) =>
     ? [field("Part of a larger count (optional)", "part"), checkbox(FULL, "full")]
     : select("Type", "steps", isTransfer ? MOVED : { ...ARRIVED, ...ON_ORDER });
 
-/** The fields of a request, from the values of a form. A part is no whole count. */
+/**
+ * The fields of a request, from the values of a form. A part is no whole count.
+ * @param {Record<string, string>} values
+ * @returns {Record<string, string | boolean>}
+ */
 export function stepsOf({ steps = "", part = "", full }) {
   const chosen = Object.fromEntries(
     steps

@@ -1,32 +1,28 @@
 // The pages that book a delivery, a count or a transfer, from a file or lines, after a preview.
 
-import { hasShipments, identify, prepare, prepareFile, storeTime, url } from "./api.js";
+import { hasShipments, identify, storeTime, url } from "./api.js";
 import { button, card, field, h, heading, linkButton, patch, valuesOf } from "./dom.js";
 import { adviceIn, newGoodsBox, newGoodsOf } from "./doubled.js";
 import { answerButtons, columnChooser, dropZone } from "./file-choice.js";
-import { count, signed, time } from "./format.js";
+import { count, time } from "./format.js";
 import { setQuery } from "./listing.js";
 import { poll } from "./live.js";
 import { titleOf } from "./locations.js";
 import { plain } from "./plain-words.js";
 import { refillLines } from "./refill.js";
-import { advises, furtherPallet, messageOf, reword } from "./refusal.js";
+import { advises, messageOf, reword } from "./refusal.js";
 import { releaseButton } from "./release.js";
 import { inTurn, takeScans } from "./scanner.js";
 import { createDraft, draftKey, keepDraft, keptDraft } from "./sheet-draft.js";
 import { entryForm } from "./sheet-entry.js";
 import { KINDS } from "./sheet-kinds.js";
 import { placeOf } from "./sheet-place.js";
-import {
-  countQuestion,
-  lossQuestion,
-  named,
-  orderChoice,
-  withFinishedCount,
-} from "./sheet-questions.js";
+import { countQuestion, lossQuestion, orderChoice, withFinishedCount } from "./sheet-questions.js";
 import { describe } from "./sheet-report.js";
+import { requestsOf } from "./sheet-requests.js";
 import { isOtherPaper, linesToCorrect, otherPaperQuestion, readPaper } from "./sheet-start.js";
-import { inSequence, paged, stepsOf } from "./sheet-steps.js";
+import { inSequence, stepsOf } from "./sheet-steps.js";
+import { movedWarning, skippedWarning } from "./sheet-warnings.js";
 import { isClerk } from "./token.js";
 import { notify, showPending } from "./write.js";
 
@@ -39,8 +35,6 @@ const FIELDS = {
   packs: "Full packs beside the units",
   status: "Status",
 };
-
-const stamp = (at) => (at ? new Date(at).toISOString() : undefined);
 
 /** When a file was saved, by the clock of the store. The browser's clock may be wrong. */
 async function savedAt({ lastModified }) {
@@ -64,29 +58,6 @@ function countingRule(page) {
     patch(rule, ` ${verb} sold units that are still on the shelf.`);
   });
   return rule;
-}
-
-/** Only the clerk can know whether units have left a place before or after it was counted. */
-function movedWarning(lines) {
-  const name = ({ sku, title, moved }) => `${sku ?? title} (${signed(moved)})`;
-  const names = lines.filter((line) => line.moved).map(name);
-  return (
-    names.length > 0 &&
-    ` The stock has changed between the scans of ${names.join(", ")}. If that happened at a ` +
-      "place that you had not counted yet, remove the line and count the item again."
-  );
-}
-
-/** The store cannot tell a repeated delivery from a further pallet with the same quantity. */
-function skippedWarning({ isCount }, reports, { reference, steps }) {
-  const lines = reports.flatMap((one) => one.lines);
-  const skipped = lines.filter((line) => line.status === "already_booked");
-  const { replace, expected } = stepsOf({ steps });
-  if (isCount || replace || expected || !skipped.length) return null;
-  return [
-    h("strong", " Not added, because booked already: ", named(skipped), ". "),
-    furtherPallet(reference),
-  ];
 }
 
 const LOCATION_UNUSED =
@@ -274,36 +245,18 @@ function sheet(kind, place, start, signal) {
     check();
   }
 
-  /** A request has one time, so lines that were counted at different times need several. */
-  function requests(dry_run, goods = newGoodsOf(valuesOf(question))) {
-    const values = valuesOf(draft.details);
-    const reference = values.reference.trim() || undefined;
-    const steps = stepsOf(values);
-    // A count since the scans has seen the delivery. One time keeps the delivery in one request.
-    const isArrival = !file && !kind.isTransfer && !kind.isSetting && !values.steps;
-    const arrivedAt = isArrival && Math.max(...draft.lines().map(({ at }) => at));
-    const timeOf = (own) =>
-      stamp(values.happened_at || moved?.at || (kind.isCount ? own : arrivedAt));
-    const answers = { ...(!steps.part && goods), order: order.value() || undefined };
-    const terms = { reference, ...steps, ...place.fields, ...answers };
-    if (file) {
-      const times = { happened_at: timeOf(), saved_at: kind.isCount ? stamp(fileTime) : undefined };
-      const form = { ...valuesOf(fileForm), map: columns.map() };
-      const parameters = { ...terms, ...times, ...form, dry_run };
-      // A release sends the file after the page has dropped it.
-      const sent = file;
-      return [paged((cursor) => prepareFile(kind.path, sent, { ...parameters, cursor }))];
-    }
-    const sender = (body) =>
-      paged((cursor) => prepare("POST", url(kind.path, { dry_run }), { ...body, cursor }));
-    const lineOf = ({ id, quantity }) => ({ item: BigInt(id), quantity: +quantity });
-    if (steps.part || steps.full) {
-      const lines = draft.lines().map((one) => ({ ...lineOf(one), happened_at: timeOf(one.at) }));
-      return [sender({ ...terms, lines })];
-    }
-    return [...Map.groupBy(draft.lines(), ({ at }) => timeOf(at))].map(([happened_at, own]) =>
-      sender({ ...terms, happened_at, lines: own.map(lineOf) }),
-    );
+  function requests(isPreview, goods = newGoodsOf(valuesOf(question))) {
+    const input = {
+      values: valuesOf(draft.details),
+      lines: draft.lines(),
+      file: file && {
+        file,
+        savedAt: fileTime,
+        form: { ...valuesOf(fileForm), map: columns.map() },
+      },
+      answers: { goods, order: order.value(), movedAt: moved?.at },
+    };
+    return requestsOf(kind, place, input, isPreview);
   }
 
   /** The table of a preview or a result, for the details that were sent. */

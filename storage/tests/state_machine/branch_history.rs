@@ -5,9 +5,12 @@ use std::sync::Arc;
 use pygmy_storage::{
     Error,
     disk::{Batch, Key, blob},
-    model::{BookStock, Booking, Command, Outcome, SourceFilter, StockChange, StockReason},
+    model::{
+        BookStock, Booking, ChangeStock, Command, Outcome, PlaceOrder, Precondition, SourceFilter,
+        StockChange, StockReason,
+    },
     packed::{CHUNK_ROWS, read_for},
-    query::View,
+    query::{OrderFilter, OrderListing, View},
     state::RECENT_ORDERS,
 };
 
@@ -25,13 +28,24 @@ fn count(location: &str, units: u64, reference: &str) -> BookStock {
 }
 
 /// Town counts 7 lamps at 1,000 ms, and sells 1 at the end. In between, only port sells and counts
-/// lamps. A read of the chunks in the middle fails.
+/// lamps. A read of the chunks in the middle fails. At first, `main` also sells and loses a mug.
 fn store_without_port() -> Machine {
     let mut m = Machine::latest();
     for command in [stock_policy(true), put_with_sku(1, 0), set("town", true), set("port", true)] {
         m.run(command);
     }
     m.run(Command::BookStock(count("town", 7, "town's")));
+    m.run(put_with_sku(2, 9));
+    let reference = Some("web:1050".to_owned());
+    m.run(Command::PlaceOrder(PlaceOrder { reference, ..receipt(2, "main", 1) }));
+    m.run(Command::ChangeStock(ChangeStock {
+        item: 2,
+        change: StockChange::Delta(-3),
+        reason: StockReason::Stolen,
+        reference: None,
+        precondition: Precondition::None,
+        fact: Default::default(),
+    }));
     for number in 0..4 * CHUNK_ROWS + RECENT_ORDERS {
         if number.is_multiple_of(100) {
             m.apply(&at(2000, Command::BookStock(count("port", 500, &format!("port's {number}")))));
@@ -89,6 +103,21 @@ fn ledger_of_shelf_reads_only_its_rows() {
     let in_town = SourceFilter { location: Some("town".into()), ..SourceFilter::default() };
     let page = m.view().ledger((1, &in_town), None, 9).unwrap();
     assert!(page.rows.iter().map(|row| row.delta).eq([-1, 7]));
+}
+
+#[test]
+fn office_reads_only_what_it_seeks() {
+    let view = store_without_port().view();
+    let listed = |listing: OrderListing| -> Vec<u64> {
+        let page = view.list_orders(&listing, None, 9).unwrap();
+        page.rows.iter().map(|row| row.order.id).collect()
+    };
+    let shop_number = Some("1050".to_owned());
+    assert_eq!(listed(OrderListing { shop_number, ..OrderFilter::default().into() }), [1]);
+    let early = OrderFilter { to_ms: Some(1500), ..OrderFilter::default() };
+    assert_eq!(listed(OrderListing { is_by_sale: true, ..early.into() }), [1]);
+    let losses = view.losses(&(0..u64::MAX), None).unwrap();
+    assert!(losses.iter().map(|((reason, _), loss)| (*reason, loss.units)).eq([("stolen", 3)]));
 }
 
 #[test]

@@ -5,7 +5,6 @@ import {
   api,
   audit,
   download,
-  fill,
   open,
   page,
   phone,

@@ -57,7 +57,17 @@ fn reply(seen: &MockRequest) -> Value {
                 "orders": [{"id": 1, "reference": "web:7", "units": 200}],
             }],
         }),
+        "/v1/orders" if target.contains("shop_number=1050") => {
+            json!({"orders": [amended()], "next_cursor": null})
+        }
         "/v1/orders" if seen.line.starts_with("GET") => json!({"orders": [], "next_cursor": null}),
+        "/v1/open-orders" => json!({"groups": [{
+            "fulfillment": "to_ship", "fulfillment_location": "main", "channel": "web",
+            "orders": 3, "oldest_at": AT,
+        }]}),
+        "/v1/losses" => json!({"rows": [
+            {"reason": "stolen", "location": "town", "write_offs": 2, "units": 57},
+        ]}),
         path if path.ends_with("/erase") => {
             json!({"orders": 0, "reservations": 0, "next_cursor": null})
         }
@@ -189,7 +199,8 @@ async fn filters_reach_their_parameters() {
     for (line, part) in [
         ("orders --to-ship", "fulfillment=to_ship"),
         ("orders --to-collect", "fulfillment=to_collect"),
-        ("orders --shop-number 1050", "shop_number=1050"),
+        ("order #1050", "shop_number=1050"),
+        ("losses --from 2025-01-01 --location town", "losses?from=2025-01-01&location=town"),
         ("orders --waiting --sku RR-1", "sku=RR-1&fulfillment=waiting"),
         ("items --active", "active=true"),
         ("items --active false", "active=false"),
@@ -204,6 +215,12 @@ async fn filters_reach_their_parameters() {
         let seen = sent(line).await.line;
         assert!(seen.contains(part), "{line}: {seen}");
     }
+}
+
+#[tokio::test]
+async fn ready_orders_point_to_channel_orders() {
+    let (ran, _) = run("orders --ready").await;
+    assert!(ran.error.contains("`pygmy orders --to-ship` has them"), "{}", ran.error);
 }
 
 #[tokio::test]
