@@ -347,6 +347,7 @@ fn stockroom_advice(why: &StockroomRefusal) -> &'static str {
             " A further count or change needs another reference. If the first one has the wrong \
              item, correct both items under that new reference."
         }
+        StockroomRefusal::ShippedElsewhere(_) => " The office can take it back.",
         StockroomRefusal::TooManyCodes(_) => " Remove the codes that are no longer used.",
         StockroomRefusal::UnknownPaper(_) => {
             " Check the reference. A delivery that is only on order needs `expected`."
@@ -471,6 +472,7 @@ pub(super) fn rejection(rejection: &Rejection) -> ApiError {
             _ => ApiError::new(Code::WrongState, detail),
         },
         Rejection::Stockroom(why) => match why {
+            StockroomRefusal::ShippedElsewhere(_) => ApiError::new(Code::Forbidden, detail),
             StockroomRefusal::CodeTaken { item, .. }
             | StockroomRefusal::NameTaken { item, .. }
             | StockroomRefusal::OtherCapitals { item, .. } => {

@@ -96,6 +96,20 @@ async fn branch_hands_over_and_takes_back() {
 }
 
 #[tokio::test]
+async fn branch_takes_back_no_foreign_shipment() {
+    let (store, _) = chain("branch").await;
+    let token = json!({ "name": "depot", "branch": true, "location": "main" });
+    let depot = with_secret(&ok(&store, post("/v1/tokens", &token)).await);
+    let sent = json!({ "already_shipped": true, "location": "town" });
+    let shipped = ok(&store, post("/v1/orders/3/ship", &sent)).await;
+    let mistake = json!({ "shipment": shipped["shipments"][0]["index"] });
+    let before = shelves(&store).await;
+    let refusal = store.send(depot(post("/v1/orders/3/unship", &mistake))).await.json();
+    assert_eq!(refusal["code"], "forbidden", "{refusal}");
+    assert_eq!(shelves(&store).await, before);
+}
+
+#[tokio::test]
 async fn clerk_gains_no_customer() {
     let (store, clerk) = chain("clerk").await;
     for path in ["/v1/orders/1", "/v1/open-orders", "/v1/sales", "/v1/items/1/ledger"] {

@@ -117,4 +117,6 @@ pub enum StockroomRefusal {
         kind: NameKind,
         written: String,
     },
+    #[error("this shipment has left another shelf, and this token is for the goods at {0} only")]
+    ShippedElsewhere(#[serde(with = "Added::<17>")] String),
 }

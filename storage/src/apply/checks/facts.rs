@@ -8,7 +8,7 @@ use crate::{
     model::{
         Amendment, Author, CLOCK_SKEW_MS, ChangeOrder, Command, DAY_MS, FACT_AGE_DAYS,
         LocationRefusal, LogTimeMs, Order, OrderChange, Proposal, Rejection, Reservation, Source,
-        StockSearch, TimeRefusal,
+        StockSearch, StockroomRefusal, TimeRefusal,
     },
     state::State,
 };
@@ -38,6 +38,7 @@ pub(crate) fn begin(
         }
         (None, _) => state.channel_of(command, author),
     };
+    check_own_shipment(state, command, author)?;
     let happened_ms = command.happened_ms().map(|ms| ms.min(state.log_time_ms()));
     let may_have_location = command.location().is_some_and(|named| {
         named.is_some() || author.location.is_some() || state.locations().are_several()
@@ -61,6 +62,27 @@ fn has_order(state: &State, author: &Author, order: &Order) -> bool {
     let corrected = || state.amendment(order.id)?.reference.as_ref();
     !author.is_confined
         || state.is_order_of(author, order, corrected().unwrap_or(&order.reference).as_deref())
+}
+
+/// A branch takes back only what has left its own shelf, because the units return to their shelves.
+fn check_own_shipment(state: &State, command: &Command, author: &Author) -> Result<(), Rejection> {
+    let Some(branch) = author.branch() else { return Ok(()) };
+    let Command::ChangeOrder(ChangeOrder {
+        order, change: OrderChange::Unship { shipment }, ..
+    }) = command
+    else {
+        return Ok(());
+    };
+    let is_own = state.amendment(*order).is_some_and(|amendment| {
+        let mut named = amendment.shipments.iter().filter(|one| one.index == *shipment);
+        named.all(|one| {
+            one.source.shelf() == branch && one.drawn.iter().all(|(_, from, _)| from == branch)
+        })
+    });
+    if !is_own {
+        return Err(Rejection::Stockroom(StockroomRefusal::ShippedElsewhere(branch.to_string())));
+    }
+    Ok(())
 }
 
 /// The order that a command ships.
