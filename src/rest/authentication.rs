@@ -105,6 +105,9 @@ pub(super) async fn guard(
     let record = AuditRecord::begin(&endpoint, client.name.as_deref(), &mut parts).map(Box::new);
     // The handlers of these clients can refuse them, too.
     let limited = (record.is_none() && is_checkout(&client)).then(|| Box::new(parts.clone()));
+    // The refusal of a preview is an answer, and no fault of a channel.
+    let is_preview =
+        parts.uri.query().is_some_and(|all| all.split('&').any(|one| one == "dry_run=true"));
     let mut response = match authorize_request(&client, &endpoint, &parts.uri) {
         Err(error) => {
             if record.is_none() && limited.is_none() {
@@ -131,7 +134,9 @@ pub(super) async fn guard(
     {
         response = error.into_response();
     }
-    note_refusal(api, || api.node.read_views().token_or_revoked(&hash?), &endpoint, &response);
+    if !is_preview {
+        note_refusal(api, || api.node.read_views().token_or_revoked(&hash?), &endpoint, &response);
+    }
     if let Some(record) = record {
         record.end(&response);
     } else if let Some(parts) = limited {
