@@ -74,13 +74,18 @@ impl ShelfFilter {
                 || item.used_shelves().any(|it| self.wanted(item, &it) > 0))
     }
 
-    /// Whether the shelf has fewer units than its minimum, even after those on order have arrived.
+    /// Whether the shelf lacks units for its customers or for its minimum, even after those on
+    /// order have arrived.
     fn is_low(&self, item: &Item) -> bool {
-        let minimum = item.shelf_at(&self.location).map_or(0, |shelf| shelf.minimum);
+        let (shelf, incoming) =
+            (item.shelf_at(&self.location), item.incoming(Some(&self.location)));
+        if shelf.as_ref().is_some_and(|it| it.bound() > it.on_hand().saturating_add(incoming)) {
+            return true;
+        }
+        let minimum = shelf.map_or(0, |shelf| shelf.minimum);
         if minimum == 0 {
             return self.is_only_location && item.needs_reorder();
         }
-        let incoming = item.incoming(Some(&self.location));
         let ahead = item.available_at(&self.location).saturating_add(incoming);
         !item.is_untracked && !item.is_inactive && ahead < minimum.into()
     }

@@ -168,6 +168,16 @@ async fn refill_goes_by_minimums_and_spares_the_depot() {
 }
 
 #[tokio::test]
+async fn waiting_customer_needs_no_minimum() {
+    let store = lamps().await;
+    ok(&store, post("/v1/orders", &of(3, json!({ "pickup_location": "town" })))).await;
+    assert_eq!(refill(&store).await, [""; 0]);
+    let loss = json!({ "delta": -2, "reason": "stolen", "location": "town" });
+    ok(&store, post("/v1/items/1/stock", &loss)).await;
+    assert_eq!(refill(&store).await, ["main 3"]);
+}
+
+#[tokio::test]
 async fn list_of_location_judges_its_shelves() {
     let store = lamps().await;
     let second = json!({ "delta": 4, "reason": "received", "location": "town" });
