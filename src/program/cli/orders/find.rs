@@ -22,17 +22,27 @@ pub(in crate::cli) async fn order(args: ShowOrder) -> Result<CommandOutput, Comm
     let mut text = show::order(&order);
     if order.stock_only && order.lines.iter().any(|line| line.shipped.is_some()) {
         let parcels = client.execute(GetParcels::new(order.id)).await?;
-        let rows = rows("shipped", &parcels.shipped).chain(rows("returned", &parcels.returned));
-        let headings = ["parcel", "at", "location", "#item", "#quantity"];
+        let rows = rows(&order, "shipped", &parcels.shipped).chain(rows(
+            &order,
+            "returned",
+            &parcels.returned,
+        ));
+        let headings = ["parcel", "at", "location", "item", "#quantity"];
         text = format!("{text}\n{}", show::sparse_table(&headings, &[], rows));
     }
     Ok(CommandOutput::ok(text))
 }
 
-fn rows(kind: &str, parcels: &[OrderParcel]) -> impl Iterator<Item = Vec<String>> {
+fn rows(
+    order: &OrderDetails,
+    kind: &str,
+    parcels: &[OrderParcel],
+) -> impl Iterator<Item = Vec<String>> {
     parcels.iter().flat_map(move |parcel| {
         parcel.lines.iter().map(move |line| {
-            let (item, units) = (line.item.to_string(), line.quantity.to_string());
+            let sold = order.lines.iter().find(|sold| sold.item == line.item);
+            let item = sold.and_then(|it| it.sku.clone()).unwrap_or_else(|| line.item.to_string());
+            let units = line.quantity.to_string();
             vec![kind.to_owned(), show::time(&parcel.at), parcel.location.clone(), item, units]
         })
     })
@@ -55,6 +65,9 @@ async fn named(client: &Client, name: &str) -> Result<OrderDetails, CommandError
     }
     let each = found.iter().map(|it| format!("{} ({})", it.id, show::cell(it.reference.as_ref())));
     let text = match Vec::from_iter(each).join(", ") {
+        none if none.is_empty() && name.starts_with('#') => {
+            format!("no order has the number {name} in its shop")
+        }
         none if none.is_empty() => {
             format!("no order has the reference {name:?}; a shop's number is written like '#1050'")
         }

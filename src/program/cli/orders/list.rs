@@ -110,6 +110,16 @@ struct Pick {
     orders: Vec<String>,
 }
 
+/// The orders in a row of the pick list, which must fit on a page.
+const NAMED_ORDERS_MAX: usize = 3;
+
+fn show_orders(orders: &[String]) -> String {
+    match orders.split_at_checked(NAMED_ORDERS_MAX) {
+        Some((first, rest @ [_, ..])) => format!("{} and {} more", first.join(", "), rest.len()),
+        _ => orders.join(", "),
+    }
+}
+
 async fn pick_list(
     client: &Client,
     mut filter: OrderFilter,
@@ -135,7 +145,7 @@ async fn pick_list(
         }
     }
     let rows = picks.into_iter().map(|((sku, title), pick)| {
-        vec![cell(sku), title, pick.units.to_string(), pick.orders.join(", ")]
+        vec![cell(sku), title, pick.units.to_string(), show_orders(&pick.orders)]
     });
     Ok(CommandOutput::ok(show::sparse_table(&["sku", "title", "#units", "orders"], &[], rows)))
 }
