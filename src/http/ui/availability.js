@@ -118,7 +118,7 @@ function deductionTerm(item, deduction) {
   return term(
     `${kind} ${location}`,
     `− ${number(units)}`,
-    location ? text.replace(` at ${location}`, ` at ${titleOf(location)}`) : text,
+    text.replace(/(?<= at |, | and )[\w-]+(?=,| and |$)/g, titleOf),
     promises(deduction),
     step && h("p.muted", plain(step)),
     countButtons(item, deduction),

@@ -138,7 +138,7 @@ function unlessWrittenOff(item, place, send) {
   }
   // A colleague can still come between the check and the write, above all before a retry.
   function warn(rows) {
-    const text = `“${item.title}” has another new write-off. For the same loss, use “Count”.`;
+    const text = `“${item.title}” has a new write-off. For the same loss, use “Count”.`;
     if (rows.length > 1) notify("warn", text);
   }
   let checked;

@@ -164,10 +164,10 @@ export async function ordersAreFiltered() {
   await phone.getByLabel("State").selectOption("Any");
   for (const [values, ids] of [
     [{ Label: "paid" }, [entered.id]],
-    [{ From: date(1) }, []],
-    [{ From: date(0), To: date(0) }, [entered.id]],
-    [{ From: "", To: date(-1) }, []],
-    [{ Label: "", To: "", Find: "TEA-1" }, [entered.id]],
+    [{ "Sold from": date(1) }, []],
+    [{ "Sold from": date(0), "Sold until": date(0) }, [entered.id]],
+    [{ "Sold from": "", "Sold until": date(-1) }, []],
+    [{ Label: "", "Sold until": "", Find: "TEA-1" }, [entered.id]],
   ]) {
     for (const [name, value] of Object.entries(values)) {
       await phone.getByLabel(name, { exact: true }).fill(value);

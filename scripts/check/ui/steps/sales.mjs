@@ -1,18 +1,7 @@
 // The sales of a period, its journal, and the filters for a channel.
 
 import assert from "node:assert/strict";
-import {
-  api,
-  audit,
-  download,
-  open,
-  page,
-  phone,
-  press,
-  see,
-  stat,
-  until,
-} from "../browser.mjs";
+import { api, audit, download, open, page, phone, press, see, stat, until } from "../browser.mjs";
 
 export async function salesAreChartedAndExported() {
   const { days } = await api("GET", "/v1/journal/days?time_zone=Asia/Tokyo");

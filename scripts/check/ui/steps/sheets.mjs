@@ -375,5 +375,5 @@ export async function writeOffBeforeRetryIsNamed() {
   await writeOff(422, 3);
   await hideTimeouts(page);
   await settle(page, "94 units on hand");
-  await press(page.locator(".notice", { hasText: "another new write-off" }), "Dismiss");
+  await press(page.locator(".notice", { hasText: "a new write-off" }), "Dismiss");
 }
