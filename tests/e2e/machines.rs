@@ -19,7 +19,7 @@ use pygmy_harness::{
     launch,
     ports::free_port,
     preload::Preload,
-    process::{Process, if_successful, successful},
+    process::{Process, if_successful, pygmy, successful},
     until,
 };
 use pygmy_http::tls::Validity;
@@ -268,7 +268,14 @@ async fn credentials_of_former_members_open_nothing() {
         let error = site.run(former, &["items", "--url", &site.url("node1")]).await.stderr;
         assert!(String::from_utf8_lossy(&error).contains("The token is unknown"), "{former}");
         let serve = site.serve_arguments(former);
-        fails(&[&serve[0], &serve[1], &serve[2]], 2, "was removed from its cluster").await;
+        // If no member answers its first question in time, it starts, and learns it a moment later.
+        until("its start is refused as a mistake", async || {
+            let output = pygmy(&[&serve[0], &serve[1], &serve[2]]).await;
+            let error = String::from_utf8_lossy(&output.stderr);
+            assert!(error.contains("was removed from its cluster"), "{former}: {error}");
+            (output.status.code() == Some(2)).then_some(())
+        })
+        .await;
     }
     site.ok("new", &["buy", "1"]).await;
     let machines = site.machines("new").await.machines;
