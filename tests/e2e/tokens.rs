@@ -42,7 +42,8 @@ const ROUTES: [(&str, &str); 5] = [
          GET /v1/policy/time-zone, \
          GET /v1/policy/money, GET /v1/identity, GET /v1/sales, GET /v1/locations, \
          GET /v1/channel-orders/{reference}, GET /v1/deliveries, GET /v1/counts, \
-         GET /v1/transfers, GET /v1/channels, GET /v1/stock, GET /v1/channel-orders",
+         GET /v1/transfers, GET /v1/channels, GET /v1/stock, GET /v1/channel-orders, \
+         GET /v1/losses, GET /v1/open-orders, GET /v1/orders/{id}/parcels",
     ),
     (
         "order",
@@ -61,7 +62,8 @@ const ROUTES: [(&str, &str); 5] = [
          POST /v1/skus/{sku}/stock, PATCH /v1/skus/{sku}, POST /v1/import, \
          DELETE /v1/items/{id}/withheld, POST /v1/items/batch, \
          DELETE /v1/unknown-skus, POST /v1/items/{id}/codes, \
-         POST /v1/deliveries, POST /v1/counts, POST /v1/transfers, POST /v1/safety-stocks",
+         POST /v1/deliveries, POST /v1/counts, POST /v1/transfers, POST /v1/safety-stocks, \
+         POST /v1/minimums",
     ),
     (
         "admin",
@@ -71,7 +73,7 @@ const ROUTES: [(&str, &str); 5] = [
          POST /v1/orders/import, GET /v1/cluster/settings, PATCH /v1/cluster/settings, \
          GET /v1/cluster/machines, POST /v1/cluster/join-tokens, POST /v1/cluster/secret, \
          DELETE /v1/cluster/join-tokens/{name}, PUT /v1/locations/{name}, \
-         DELETE /v1/locations/{name}, \
+         DELETE /v1/locations/{name}, POST /v1/sign-in, \
          POST /v1/cluster/level, GET /v1/cluster/purge, POST /v1/cluster/purge, \
          PUT /v1/policy/time-zone, \
          PUT /v1/policy/stock, PUT /v1/policy/money, POST /v1/orders/{id}/erase",
@@ -83,22 +85,28 @@ const CATALOG_ROUTES: &str = "GET /, GET /search/{topic}/, GET /lookup/{n}/, GET
     GET /v1/policy/money, GET /v1/policy/stock, GET /v1/policy/time-zone, GET /v1/locations, \
     GET /v1/items/{id}/availability, GET /v1/stock";
 
+const CLERK_ROUTES: &str = "POST /v1/items/{id}/codes, POST /v1/items/{id}/stock, \
+    POST /v1/skus/{sku}/stock, GET /v1/deliveries, POST /v1/deliveries, GET /v1/counts, \
+    POST /v1/counts, GET /v1/transfers, POST /v1/transfers, GET /v1/reservations, \
+    POST /v1/reservations, GET /v1/reservations/{id}, DELETE /v1/reservations/{id}, \
+    POST /v1/reservations/{id}/extend";
+
 /// The operations that each narrow scope allows, besides `GET /v1/identity`.
-const NARROW: [(&str, [&str; 2]); 6] = [
+const NARROW: [(&str, &[&str]); 7] = [
+    ("clerk", &[CATALOG_ROUTES, CLERK_ROUTES]),
     (
-        "clerk",
-        [
+        "branch",
+        &[
             CATALOG_ROUTES,
-            "POST /v1/items/{id}/codes, POST /v1/items/{id}/stock, POST /v1/skus/{sku}/stock, \
-             GET /v1/deliveries, POST /v1/deliveries, GET /v1/counts, POST /v1/counts, \
-             GET /v1/transfers, POST /v1/transfers, GET /v1/reservations, POST /v1/reservations, \
-             GET /v1/reservations/{id}, DELETE /v1/reservations/{id}, \
-             POST /v1/reservations/{id}/extend",
+            CLERK_ROUTES,
+            "GET /v1/items/{id}/ledger, GET /v1/losses, GET /v1/sales, GET /v1/open-orders, \
+             GET /v1/orders, GET /v1/orders/{id}, GET /v1/orders/{id}/parcels, \
+             POST /v1/orders/{id}/ship, POST /v1/orders/{id}/unship",
         ],
     ),
     (
         "channel",
-        [
+        &[
             CATALOG_ROUTES,
             "GET /v1/orders, POST /v1/orders, POST /v1/orders/batch, GET /v1/orders/{id}, \
              PATCH /v1/orders/{id}, POST /v1/orders/{id}/cancel, POST /v1/orders/{id}/return, \
@@ -108,13 +116,14 @@ const NARROW: [(&str, [&str; 2]); 6] = [
              POST /v1/returns, GET /v1/reservations, POST /v1/reservations, \
              GET /v1/reservations/{id}, DELETE /v1/reservations/{id}, \
              POST /v1/reservations/{id}/confirm, POST /v1/reservations/{id}/extend, \
-             PUT /v1/reservations/{id}/lines, GET /v1/channel-orders",
+             PUT /v1/reservations/{id}/lines, GET /v1/channel-orders, GET /v1/open-orders, \
+             GET /v1/orders/{id}/parcels",
         ],
     ),
-    ("catalog", [CATALOG_ROUTES, ""]),
+    ("catalog", &[CATALOG_ROUTES]),
     (
         "checkout",
-        [
+        &[
             CATALOG_ROUTES,
             "POST /v1/orders, POST /v1/reservations, DELETE /v1/reservations/{id}, \
              POST /v1/reservations/{id}/confirm, POST /v1/reservations/{id}/extend, \
@@ -123,12 +132,12 @@ const NARROW: [(&str, [&str; 2]); 6] = [
     ),
     (
         "monitoring",
-        [
+        &[
             "GET /metrics, GET /v1/cluster, GET /heartbeat/",
             "GET /v1/metrics/requests, GET /v1/metrics/orders",
         ],
     ),
-    ("backup", ["GET /v1/backup", "GET /v1/cluster, GET /v1/cluster/settings"]),
+    ("backup", &["GET /v1/backup", "GET /v1/cluster, GET /v1/cluster/settings"]),
 ];
 
 fn file(cluster: &Cluster, token: &str) -> String {
@@ -182,7 +191,8 @@ async fn each_route_needs_its_scope() {
 
     let mut clients = SCOPES.map(|scope| (scope, client(&cluster, scope))).to_vec();
     for (scope, _) in NARROW {
-        let place = if scope == "clerk" { "--location=main" } else { "--channel=town" };
+        let is_staff = ["clerk", "branch"].contains(&scope);
+        let place = if is_staff { "--location=main" } else { "--channel=town" };
         let token = as_admin(&cluster, &["token", "create", scope, "--scope", scope, place]).await;
         clients.push((scope, cluster.http.with_token(&token)));
     }

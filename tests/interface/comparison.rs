@@ -43,6 +43,17 @@ enum Direction {
 }
 use Direction::{Reply, Request};
 
+/// Whether both patterns are lists of words, as in `^(a|b)$`, and the new one has the old words.
+fn has_all_words(old: &Value, new: &Value) -> bool {
+    fn words(pattern: &Value) -> Option<Vec<&str>> {
+        let list = pattern.as_str()?.strip_prefix("^(")?.strip_suffix(")$")?;
+        let is_plain = list.chars().all(|it| it.is_ascii_lowercase() || "_|".contains(it));
+        is_plain.then(|| list.split('|').collect())
+    }
+    let both = words(old).zip(words(new));
+    both.is_some_and(|(old, new)| old.iter().all(|word| new.contains(word)))
+}
+
 /// Lists each change in `today` that breaks a program written for `released`, with its place.
 pub(crate) fn breaks(released: &Value, today: &Value) -> Vec<String> {
     let (released, today) = (plain(released), plain(today));
@@ -250,7 +261,8 @@ impl<'a> Comparison<'a> {
             let (was, is) = (&old[keyword], &new[keyword]);
             let may_go =
                 direction == Request && is.is_null() || direction == Reply && was.is_null();
-            if was != is && !may_go {
+            let has_grown = direction == Request && has_all_words(was, is);
+            if was != is && !may_go && !has_grown {
                 self.report(place, format!("{keyword} {was} is now {is}"));
             }
         }

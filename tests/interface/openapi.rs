@@ -96,6 +96,11 @@ fn comparison_detects_each_kind_of_break() {
         (format!("{SCHEMAS}/NewOrder/properties/customer/format"), Some(json!("uuid")), "format"),
         (format!("{SCHEMAS}/NewOrder/properties/customer/enum"), Some(json!(["ada"])), "values"),
         (format!("{SCHEMAS}/NewOrder/properties/customer/not"), Some(json!({})), "keyword not"),
+        (
+            format!("{SCHEMAS}/ChangeStock/properties/reason/pattern"),
+            Some(json!("^(received|count)$")),
+            "pattern",
+        ),
         // Replies.
         (format!("{ORDERS}/post/responses/409"), None, "response 409: is missing"),
         (format!("{ORDERS}/post/responses/201/headers/Location"), None, "header Location"),
