@@ -55,7 +55,6 @@ async fn open_orders_include_channel_orders() {
 #[tokio::test]
 async fn order_without_progress_is_not_cancelled() {
     let store = Store::start().await;
-    store.add_items().await;
     ok(&store, put("/v1/policy/stock", &json!({ "commit_until_shipped": false }))).await;
     for request in [buy(1, 1), buy(1, 1), post("/v1/orders/2/cancel", &json!({}))] {
         ok(&store, request).await;
@@ -172,7 +171,7 @@ async fn waiting_customer_needs_no_minimum() {
     let store = lamps().await;
     ok(&store, post("/v1/orders", &of(3, json!({ "pickup_location": "town" })))).await;
     assert_eq!(refill(&store).await, [""; 0]);
-    let loss = json!({ "delta": -2, "reason": "stolen", "location": "town" });
+    let loss = json!({ "set": 1, "reason": "count", "location": "town" });
     ok(&store, post("/v1/items/1/stock", &loss)).await;
     assert_eq!(refill(&store).await, ["main 3"]);
 }
