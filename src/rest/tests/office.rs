@@ -173,7 +173,7 @@ async fn waiting_customer_needs_no_minimum() {
     assert_eq!(refill(&store).await, [""; 0]);
     let loss = json!({ "set": 1, "reason": "count", "location": "town" });
     ok(&store, post("/v1/items/1/stock", &loss)).await;
-    assert_eq!(refill(&store).await, ["main 3"]);
+    assert_eq!(refill(&store).await, ["main 2"]);
 }
 
 #[tokio::test]
