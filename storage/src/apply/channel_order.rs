@@ -27,7 +27,10 @@ use super::{
     stock,
 };
 use crate::{
-    disk::{codec, level::REUSED_REFERENCES},
+    disk::{
+        codec,
+        level::{OPEN_SHELVES, REUSED_REFERENCES},
+    },
     model::{
         Amendment, Author, ChangeKind, ChannelCall, ChannelOrder, Event, FACT_AGE_DAYS, Growth,
         Metadata, Order, OrderId, Outcome, QueuePlace, Rejection, Report, ReportedUnits,
@@ -224,8 +227,9 @@ fn book(
         let mut all = moves.get(open.line as usize).into_iter().chain(&moves);
         open.line = all.find(|one| one.line.item == open.item).expect("it stays").line.line;
     }
-    amendment.growth =
-        Some(Arc::new(Growth::Reported(Report { revision, fingerprint, created_ms, ..report })));
+    let open_shelf = open_shelf(state, &order, &report);
+    let report = Report { revision, fingerprint, created_ms, open_shelf, ..report };
+    amendment.growth = Some(Arc::new(Growth::Reported(report)));
     let is_limited = customer_limits::concern(state, order.id, moves.iter().map(|it| it.line.item));
     let sale = is_limited.then(|| Sale::with(&order, &amendment));
     let customer = amendment.customer.clone().unwrap_or_else(|| order.customer.clone());
@@ -237,6 +241,14 @@ fn book(
         customer_limits::count_reported(state, order.id, &sale, customer.as_deref());
     }
     Ok((order.id, has_unknown))
+}
+
+/// See [`Report::open_shelf`].
+fn open_shelf(state: &State, order: &Order, report: &Report) -> Option<Arc<str>> {
+    let is_kept = state.level() >= OPEN_SHELVES
+        && state.locations().were_several()
+        && report.lines.iter().any(|line| line.units.shipped < line.units.quantity);
+    is_kept.then(|| Arc::clone(order.source.shelf()))
 }
 
 /// Adds an order without lines, so that its first report is booked like any other.

@@ -183,7 +183,10 @@ pub const STORED_SALES: Level = Level(17);
 pub(crate) const SUMMARIZED_DETAILS: Level = Level(17);
 /// A token can have the scope `branch`, and with it the orders of its location.
 pub const BRANCHES: Level = Level(17);
-/// A loss can have another reason than damage.
+/// The report of an open channel order has the location of that order.
+pub(crate) const OPEN_SHELVES: Level = Level(17);
+/// A loss can have another reason than damage, and can be taken back. A damaged return without a
+/// receipt is a loss, too.
 pub const LOSS_REASONS: Level = Level(17);
 
 impl Level {

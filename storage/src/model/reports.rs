@@ -81,6 +81,10 @@ pub struct Report {
     /// the report of sales reads them.
     #[serde(with = "Since::<17>")]
     pub(crate) former: Vec<ReportedLine>,
+    /// The shelf that the order's sale names, while it has unshipped units in a store with several
+    /// locations. So the open orders are sorted by location without a read of the disk.
+    #[serde(with = "Since::<17>")]
+    pub(crate) open_shelf: Option<Arc<str>>,
 }
 
 impl Report {

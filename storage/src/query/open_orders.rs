@@ -79,12 +79,20 @@ impl View {
         counted.collect()
     }
 
-    /// Only a channel order names a location before its goods have left, so no other order is read.
+    /// The fulfillment location of an open order, if its amendment tells that. Only a channel order
+    /// names a location before its goods have left.
+    pub(super) fn known_location<'a>(&self, row: &'a Amendment) -> Option<&'a Arc<str>> {
+        let report = row.report().filter(|_| self.state.locations().were_several());
+        let shipped_from = report.map_or(Some(&*MAIN), |report| report.open_shelf.as_ref());
+        row.pickup_location.as_ref().or(shipped_from)
+    }
+
+    /// Reads the order if its last report is older than feature level 17 or the second location.
     fn location_of_open(&self, row: &Amendment) -> Result<Arc<str>> {
-        if let Some(location) = &row.pickup_location {
+        if let Some(location) = self.known_location(row) {
             return Ok(Arc::clone(location));
         }
-        let order = if row.report().is_some() { self.order(row.order)? } else { None };
+        let order = self.order(row.order)?;
         Ok(Arc::clone(order.as_ref().map_or(&MAIN, |order| order.source.shelf())))
     }
 }

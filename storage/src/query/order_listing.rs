@@ -95,6 +95,16 @@ impl OrderListing {
             }
     }
 
+    /// Whether an open order may have the wanted channel and location. Forgotten orders lie far
+    /// apart, so each one that is read costs a chunk.
+    fn may_list(&self, row: &Amendment, location: Option<&Arc<str>>) -> bool {
+        // Only an order that commits its units has had its amendment since its sale.
+        let knows_channel = row.commits;
+        let (channel, place) = (&self.source.channel, self.fulfillment_location.as_ref());
+        (channel.is_none() || !knows_channel || *channel == row.channel)
+            && place.zip(location).is_none_or(|(wanted, own)| wanted == own)
+    }
+
     fn has_unknown(&self, sale: &UnknownSale) -> bool {
         let wanted = self.unknown_sku.as_ref().and_then(Option::as_deref);
         wanted.is_none_or(|wanted| sale.skus().any(|(sku, _)| sku.trim() == wanted.trim()))
@@ -218,7 +228,9 @@ impl View {
                 && number_key.is_none_or(|key| summary.may_have_detail(key))
                 && may_match(first, last, sold_with)
         };
-        let is_open = |row: &Arc<Amendment>| listing.has_open(row);
+        let is_open = |row: &Arc<Amendment>| {
+            listing.has_open(row) && listing.may_list(row, self.known_location(row))
+        };
         let lists_open = listing.lists_open();
         let (unknown, lists_unknown) = (state.unknown_sales.all(), listing.unknown_sku.is_some());
         let has_list = reference.is_some()

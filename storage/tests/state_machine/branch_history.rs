@@ -10,13 +10,13 @@ use pygmy_storage::{
         StockChange, StockReason,
     },
     packed::{CHUNK_ROWS, read_for},
-    query::{OrderFilter, OrderListing, View},
+    query::{OrderFilter, OrderListing, View, Work},
     state::RECENT_ORDERS,
 };
 
 use super::{
     Machine, at,
-    channel_orders::put_with_sku,
+    channel_orders::{put_with_sku, report},
     locations::{receipt, set, sheet, shelf},
     stock_policy,
 };
@@ -27,8 +27,18 @@ fn count(location: &str, units: u64, reference: &str) -> BookStock {
     count
 }
 
+fn report_unshipped_mug(m: &mut Machine, reference: u64, location: &str) {
+    let mut command = report(reference, 1, &[(2, [1, 0, 0])].into(), false);
+    let Command::ChannelOrder(request) = &mut command else { unreachable!() };
+    request.location = Some(location.to_owned());
+    m.view().search_reference(&mut command).unwrap();
+    let outcome = m.run(command);
+    assert!(matches!(outcome, Outcome::Amended(_)), "{outcome:?}");
+}
+
 /// Town counts 7 lamps at 1,000 ms, and sells 1 at the end. In between, only port sells and counts
 /// lamps. A read of the chunks in the middle fails. At first, `main` also sells and loses a mug.
+/// Port has open orders at the start and in the middle, and town has one at the end.
 fn store_without_port() -> Machine {
     let mut m = Machine::latest();
     for command in [stock_policy(true), put_with_sku(1, 0), set("town", true), set("port", true)] {
@@ -46,13 +56,18 @@ fn store_without_port() -> Machine {
         precondition: Precondition::None,
         fact: Default::default(),
     }));
+    report_unshipped_mug(&mut m, 0, "port");
     for number in 0..4 * CHUNK_ROWS + RECENT_ORDERS {
+        if number == 2 * CHUNK_ROWS {
+            report_unshipped_mug(&mut m, 1, "port");
+        }
         if number.is_multiple_of(100) {
             m.apply(&at(2000, Command::BookStock(count("port", 500, &format!("port's {number}")))));
         }
         m.apply(&at(2000, Command::PlaceOrder(receipt(1, "port", 1))));
     }
     m.apply(&at(3000, Command::PlaceOrder(receipt(1, "town", 1))));
+    report_unshipped_mug(&mut m, 2, "town");
     let m = m.restarted();
     let (engine, mut batch) = (m.history.engine(), Batch::default());
     for key in (1..4).flat_map(|chunk| [Key::Orders(chunk), Key::Ledger(chunk)]) {
@@ -118,6 +133,17 @@ fn office_reads_only_what_it_seeks() {
     assert_eq!(listed(OrderListing { is_by_sale: true, ..early.into() }), [1]);
     let losses = view.losses(&(0..u64::MAX), None).unwrap();
     assert!(losses.iter().map(|((reason, _), loss)| (*reason, loss.units)).eq([("stolen", 3)]));
+}
+
+#[test]
+fn open_orders_are_counted_without_being_read() {
+    let view = store_without_port().view();
+    let groups = view.open_orders().unwrap();
+    let counts = groups.iter().map(|group| (&*group.location, group.orders));
+    assert!(counts.eq([("port", 2), ("town", 1)]), "{groups:?}");
+    let open = OrderListing { work: Some(Work::Any), ..OrderFilter::default().into() };
+    let in_town = OrderListing { fulfillment_location: Some("town".into()), ..open };
+    assert_eq!(view.list_orders(&in_town, None, 9).unwrap().rows.len(), 1);
 }
 
 #[test]
