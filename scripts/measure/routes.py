@@ -141,6 +141,8 @@ class Node:
             fields = order | order["lines"][0]
             for field in ("reference", "customer", "item", "sku"):
                 self.values[f"{name}_{field}"] = fields.get(field, "erased")
+            self.values[f"{name}_order"] = order["id"]
+            self.values[f"{name}_number"] = order.get("reference", "erased").rpartition(":")[2]
         # These reads displace the chosen orders from the cache of decoded chunks.
         for order_id in range(1, self.newest["id"], self.newest["id"] // 64):
             self.get(f"/v1/orders/{order_id}")

@@ -2,6 +2,7 @@
 # Fills the store of a usual chain and one of ten times the size, and times each call in both.
 #
 # BACKUPS names the directory that keeps the filled stores, and PYGMY_BIN another build to time.
+# REGIONS is the size of the large chain; 15 has three million orders.
 
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
@@ -16,5 +17,5 @@ fill() {
 }
 
 small=$(fill 1)
-large=$(fill 10)
+large=$(fill "${REGIONS:-10}")
 exec scripts/measure/routes.py "$program" "$small" "$large"

@@ -3,15 +3,16 @@
 //! The usual chain has 10,000 items, `main` and 4 branches, 200,000 channel orders and 500 papers.
 //! A larger one has more *regions*, each with as many items, branches, orders and papers. So a
 //! branch has the same work in both. The first item is a best seller that all branches have. The
-//! numbers of items to reorder and of open deliveries are the same at any size.
+//! numbers of items to reorder and of open deliveries are the same at any size. Some orders stay
+//! unshipped, one in each chunk of the history, which is the worst case for their lists.
 
 use std::path::{Path, PathBuf};
 
 use anyhow::Result;
 use pygmy_bench::{CART_ITEMS, Items};
 use pygmy_storage::model::{
-    Author, BookStock, Booking, ChannelCall, ChannelOrder, Command, Location, ReportedUnits,
-    StockChange, StockFact, StockReason,
+    Author, BookStock, Booking, ChangeStock, ChannelCall, ChannelOrder, Command, Location,
+    Precondition, ReportedUnits, StockChange, StockFact, StockReason,
 };
 
 use super::{
@@ -34,6 +35,9 @@ const OPEN_DELIVERIES: u64 = 10;
 /// One of this many orders has the best seller, and one gets a return.
 const BEST_SELLER_INTERVAL: u64 = 19;
 const RETURN_INTERVAL: u64 = 23;
+/// One of this many orders is never shipped, and one is followed by a theft.
+const FORGOTTEN_INTERVAL: u64 = 1009;
+const THEFT_INTERVAL: u64 = 2003;
 /// A return comes up to this share of a year after its order, which is a month.
 const RETURN_DELAY_SHARE: u64 = 12;
 
@@ -56,7 +60,9 @@ impl Chain {
             replica.stamp_ms += YEAR_MS / orders;
             let (branch, order) = self.order(number);
             replica.author = till(branch);
-            let mut report = replica.new_order(order.reference, shipped(&order.cart, 0))?;
+            let is_forgotten = number % FORGOTTEN_INTERVAL == FORGOTTEN_INTERVAL / 2;
+            let call = if is_forgotten { paid(&order.cart) } else { shipped(&order.cart, 0) };
+            let mut report = replica.new_order(order.reference, call)?;
             report.customer = Some(order.customer);
             replica.apply(Command::ChannelOrder(report))?;
             if number.is_multiple_of(RETURN_INTERVAL) {
@@ -67,6 +73,9 @@ impl Chain {
                 replica.search_and_apply(Command::ChannelOrder(report))?;
             }
             replica.author = Author::default();
+            if number.is_multiple_of(THEFT_INTERVAL) {
+                replica.apply(theft(branch, order.cart[1]))?;
+            }
             if number.is_multiple_of(ORDERS / PAPERS) {
                 self.book_paper(replica, number / (ORDERS / PAPERS))?;
             }
@@ -174,6 +183,25 @@ fn name(branch: u32) -> String {
 fn till(branch: u32) -> Author {
     let name = Some(name(branch).into());
     Author { actor: name.clone(), channel: name.clone(), location: name, ..Author::default() }
+}
+
+fn theft(branch: u32, item: u64) -> Command {
+    let mut fact = StockFact::default();
+    fact.location = Some(name(branch));
+    Command::ChangeStock(ChangeStock {
+        item,
+        change: StockChange::Delta(-1),
+        reason: StockReason::Stolen,
+        reference: None,
+        precondition: Precondition::None,
+        fact,
+    })
+}
+
+/// The report of a cart that has not left.
+fn paid(cart: &[u64; CART_ITEMS]) -> ChannelCall {
+    let lines = cart.map(|item| (sku(item), ReportedUnits::new(1, 0, 0))).into();
+    ChannelCall::Report { revision: 1, lines, is_baseline: false }
 }
 
 /// The report of a cart that has left, with some returned units of its first item.
