@@ -179,6 +179,26 @@ async fn single_node_restores_backup() {
     assert!(process.stop().await.success());
 }
 
+/// A phone may have used the link after the backup.
+#[tokio::test]
+async fn restore_revives_no_link() {
+    let node = Single::prepare();
+    let (process, url) = (node.start().await, node.url.clone());
+    let create = ["token", "create", "--scope", "read", "--url", &url];
+    pygmy_ok(&[&create[..], &["office"]].concat()).await;
+    pygmy_ok(&[&create[..], &["phone", "--link", &url]].concat()).await;
+    let file = node.directory.path().join("store.backup");
+    let file = file.to_str().unwrap();
+    pygmy_ok(&["backup", file, "--url", &url]).await;
+    assert!(process.stop().await.success());
+    for skipped in ["0", "10"] {
+        let data = node.directory.path().join(skipped);
+        let restore = ["restore", "--single", "--data", data.to_str().unwrap(), file, "--json"];
+        let report = pygmy_ok(&[&restore[..], &["--skip-orders", skipped]].concat()).await;
+        assert_eq!(serde_json::from_str::<Value>(&report).unwrap()["tokens"], json!(["office"]));
+    }
+}
+
 /// The shop may still cancel a lost order, or release a lost reservation, by its number.
 #[tokio::test]
 async fn repeated_restore_gives_no_number_twice() {

@@ -10,7 +10,7 @@ use pygmy_rest::{
 };
 use pygmy_storage::{
     disk::level::REGISTRY,
-    model::{Command, Outcome, Registry, RegistryChange, TokenChange},
+    model::{Command, Outcome, Registry, RegistryChange, TokenChange, Tokens},
     persist::CarryOver,
 };
 use serde::Serialize;
@@ -59,6 +59,19 @@ pub(super) fn repeat(replay: &mut Replay, mut carried: CarryOver) -> anyhow::Res
         execute(replay, &Command::SetMaintenance(maintenance))?;
     }
     Ok(repeated)
+}
+
+/// The names of the tokens whose links no device had used at the restored point.
+pub(super) fn unused_links(tokens: &Tokens) -> Vec<String> {
+    let unused = tokens.list().into_iter().filter(|token| token.link_until_ms.is_some());
+    unused.map(|token| token.name.clone()).collect()
+}
+
+/// A device may have used such a link since, and the link would then let a second device in.
+pub(super) fn revoke_unused_links(replay: &mut Replay) -> anyhow::Result<()> {
+    unused_links(replay.state().tokens()).into_iter().try_for_each(|name| {
+        execute(replay, &Command::ChangeToken(TokenChange::Revoke(name))).map(drop)
+    })
 }
 
 /// Gives no number up to `last` any more.

@@ -191,7 +191,8 @@ impl Job {
                 let contents = contents(&backup)?;
                 let is_attached =
                     self.is_single && !amend::detachment(&contents.registry)?.is_empty();
-                if !is_attached && self.skip_orders == Some(0) && !self.dry_run {
+                let has_links = !amend::unused_links(&contents.tokens).is_empty();
+                if !is_attached && !has_links && self.skip_orders == Some(0) && !self.dry_run {
                     let outcome = Outcome { contents, restored: None, point: None, archive: None };
                     return Ok((backup, outcome));
                 }
@@ -224,6 +225,7 @@ impl Job {
         let is_archive = sequel.is_some();
         let Sequel { carried, end, unread, skipped_base } = sequel.unwrap_or_default();
         let repeated = amend::repeat(replay, carried)?;
+        amend::revoke_unused_links(replay)?;
         let given = LastNumbers::at(Position::of(replay.state())).max(LastNumbers::at(end));
         amend::skip_numbers(replay, given.skipped(self.skip_orders, self.now_ms)?)?;
         if self.is_single {
