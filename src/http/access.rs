@@ -67,6 +67,10 @@ pub fn authorize(client: &Identity, endpoint: &Endpoint) -> Result<(), ApiError>
         return Ok(());
     }
     let (name, scope) = (client.name.as_deref().unwrap_or_default(), scope.as_str());
+    if endpoint.is(Mark::ForLinks) {
+        let detail = format!("The token {name} is signed in already. Only a link signs in.");
+        return Err(ApiError::new(Code::Forbidden, detail));
+    }
     // The wide scope shows all customers, which no shop or till needs.
     let advice = match narrow.contains(&Scope::Channel) {
         _ if client.sign_in => "Its secret is that of a link. Open that link in a browser.",

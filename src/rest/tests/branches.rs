@@ -147,7 +147,9 @@ async fn link_signs_one_device_in() {
 
     let phone = with_secret(&ok(&store, link(sign_in())).await);
     assert_eq!(store.send(link(sign_in())).await.json()["code"], "unauthenticated");
-    assert_eq!(store.send(phone(sign_in())).await.json()["code"], "forbidden");
+    let again = store.send(phone(sign_in())).await.json();
+    assert_eq!(again["code"], "forbidden");
+    assert!(again["detail"].as_str().unwrap().contains("signed in already"), "{again}");
     let identity = ok(&store, phone(get("/v1/identity"))).await;
     assert_eq!(table(&json!([identity]), "branch clerk expires_at"), ["true true null"]);
     store.send(request("DELETE", "/v1/tokens/phone")).await;
