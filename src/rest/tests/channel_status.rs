@@ -43,6 +43,7 @@ async fn faults_are_shown_and_answers_are_not() {
     ok(&store, till(sale(1, "L", 1))).await;
     for request in [
         till(buy(1, 999)),
+        till(post("/v1/orders/1/return?dry_run=true", &json!({ "lines": 1 }))),
         office(post("/v1/items", &json!({}))),
         till(sale(2, "L", -60)),
         till(sale(3, "L", -60)),
