@@ -110,11 +110,18 @@ impl ShelfFilter {
         let own_level = here.as_ref().map(|shelf| shelf.safety.max(shelf.minimum).into());
         let levels = [own_level, self.available_below].into_iter().flatten();
         let level = if is_for_sale { levels.fold(1, u64::max) } else { 0 };
+        let is_pooled = here.as_ref().is_some_and(|shelf| shelf.is_pooled);
         let (on_hand, bound) = here.map_or((0, 0), |shelf| (shelf.on_hand(), shelf.bound()));
-        let for_customers = bound.saturating_sub(on_hand);
-        let spare = item.available_on(from).saturating_sub(from.minimum.max(1).into());
+        let for_customers = bound.saturating_sub(on_hand).min(item.transferable(from));
+        // The pool has set the units aside already that the customers of a pooled shelf lack.
+        let unseen = if is_pooled && from.is_pooled { 0 } else { for_customers };
+        let on_shelf = from.on_hand().saturating_sub(from.bound()).saturating_sub(for_customers);
+        let left = on_shelf.min(item.available_on(from).saturating_sub(unseen));
+        let spare = (left.saturating_sub(from.minimum.max(1).into()))
+            .min(on_shelf.saturating_sub(from.safety.into()))
+            .min(item.transferable(from).saturating_sub(unseen));
         let lacking = level.saturating_add(bound).saturating_sub(on_hand);
-        lacking.min(spare.max(for_customers)).min(item.transferable(from))
+        lacking.min(for_customers + spare)
     }
 
     /// A page of items by the units that are available here. `all` has every match.

@@ -11,7 +11,7 @@ import { can } from "./token.js";
 
 const SHOWN_MAX = 500;
 const NAMED_MAX = 10;
-const WARNINGS = ["doubled", "overdrawn", "beyond_order"];
+const WARNINGS = ["doubled", "overdrawn", "beyond_order", "short_reservations"];
 /** The page asks its own questions for these. */
 const ASKED = ["for_programs", "open_order", "replaces_part", "replaces_count"];
 const NOTES = {

@@ -173,7 +173,30 @@ async fn waiting_customer_needs_no_minimum() {
     assert_eq!(refill(&store).await, [""; 0]);
     let loss = json!({ "set": 1, "reason": "count", "location": "town" });
     ok(&store, post("/v1/items/1/stock", &loss)).await;
-    assert_eq!(refill(&store).await, ["main 2"]);
+    // The customer lacks 2, and a branch should have a unit to sell.
+    assert_eq!(refill(&store).await, ["main 3"]);
+    ok(&store, post("/v1/minimums", &of(9, json!({ "location": "town" })))).await;
+    assert_eq!(refill(&store).await, ["main 4"]);
+    let route = json!({ "from": "main", "to": "town", "reference": "T-1" });
+    ok(&store, post("/v1/transfers", &of(4, route))).await;
+    assert_eq!(shelves(&store).await, "main 1, outlet 4, town 5");
+}
+
+#[tokio::test]
+async fn count_names_reservations_that_it_leaves_short() {
+    let store = lamps().await;
+    for _ in 0..3 {
+        ok(&store, post("/v1/reservations", &of(1, json!({ "pickup_location": "town" })))).await;
+    }
+    for (query, units, expected) in
+        [("?dry_run=true", 1, "2 (L), 3 (L)."), ("", 2, ": 3 (L)."), ("", 1, ": 2 (L).")]
+    {
+        let count = of(units, json!({ "location": "town", "reference": format!("C-{units}") }));
+        let report = ok(&store, post(&format!("/v1/counts{query}"), &count)).await;
+        let advice = table(&report["advice"], "code text");
+        let named = advice.iter().find(|one| one.starts_with("short_reservations"));
+        assert!(named.is_some_and(|text| text.ends_with(expected)), "{advice:?}");
+    }
 }
 
 #[tokio::test]

@@ -20,6 +20,7 @@ mod stock;
 
 use std::sync::Arc;
 
+pub(crate) use self::stock::share_marked;
 use self::{
     amendments::{erase, order_change, returns},
     catalog::{book_stock, count_parts, currency, items, locations, restock},

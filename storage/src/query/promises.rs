@@ -5,7 +5,7 @@ use std::sync::Arc;
 use super::View;
 use crate::{
     Result,
-    model::{FullOrder, ItemId, Queue, Reservation, units_of},
+    model::{FullOrder, ItemId, Queue, Reservation, ReservationId, units_of},
 };
 
 impl View {
@@ -18,6 +18,22 @@ impl View {
     ) -> Vec<(&Reservation, u64)> {
         let rows = self.state.holds.newest_reserving(&Queue::of(item, location), limit);
         rows.into_iter().map(|row| (&**row, units_of(&row.lines, item))).collect()
+    }
+
+    /// The reservations in the pool and at a location that have lost units of an item since an
+    /// earlier view.
+    pub fn reservations_short_since(
+        &self,
+        before: &Self,
+        item: ItemId,
+        location: &Arc<str>,
+    ) -> impl Iterator<Item = ReservationId> {
+        let queues = [Queue::pool(item), Queue::of(item, Some(location))];
+        let lost = move |row: &Arc<Reservation>| row.missing_of(item).lost;
+        let waiting = queues.into_iter().flat_map(|queue| self.state.holds.waiting_in(queue));
+        waiting
+            .filter(move |row| lost(row) > before.state.holds.all().get(&row.id).map_or(0, lost))
+            .map(|row| row.id)
     }
 
     /// The newest orders with unshipped units of an item in the pool or at a location, with these

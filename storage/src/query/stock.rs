@@ -11,6 +11,7 @@ use crate::{
             stock_search::{Question, Replay},
         },
         checks::facts::{age_days, location_of},
+        share_marked,
     },
     model::{
         Author, BookStock, COUNT_AGE_DAYS, Command, Delivered, ItemId, LogIndex, LogTimeMs, MAIN,
@@ -98,6 +99,7 @@ impl View {
             state.set_source(Source { happened_ms, location, ..Source::default() });
             book_stock::many(&mut state, request, search)
         });
+        share_marked(&mut state);
         Ok(booked.map(|booked| (booked, Self { state, history: Arc::clone(&self.history) })))
     }
 

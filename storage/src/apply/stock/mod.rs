@@ -50,12 +50,13 @@ mod shelves;
 mod taken_back;
 mod withheld;
 
+pub(crate) use self::hold_allocation::share_marked;
 pub(super) use self::{
     booking::{book, expect_shelves},
     books::{Books, update_copy, update_item, update_renamed_item},
     departures::{check_past_transfer, check_removal, check_units, origins},
     full_counts::note_recount,
-    hold_allocation::{plan_missing, share_all, share_marked, uncertain_units},
+    hold_allocation::{plan_missing, share_all, uncertain_units},
     ledger::close_ledger,
     movement::{Movement, OfOrder, Parts, Shortage},
     moves::{check_move, move_hold, move_order},
