@@ -74,3 +74,4 @@ mod spreadsheets;
 mod stock_sheets;
 mod time_zone;
 mod unavailable;
+mod write_offs;

@@ -20,7 +20,7 @@ pub struct LossRow {
     pub reason: String,
     /// The location.
     pub location: String,
-    /// The number of its rows in the ledger.
+    /// The number of its write-offs, without those that were taken back.
     pub write_offs: u64,
     /// Their units.
     pub units: u64,

@@ -155,6 +155,9 @@ pub struct ReservationDetails {
     /// `true`: the customer has the goods in hand at a till. Missing otherwise.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub in_hand: bool,
+    /// `true`: it is the hold of a channel order. Missing otherwise.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub stock_only: bool,
     /// The currency of its amounts; missing if the store had none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub currency: Option<String>,

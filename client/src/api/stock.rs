@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-/// `POST /v1/items/{id}/stock`: either `delta` or `set`.
+/// `POST /v1/items/{id}/stock`: `delta`, `set` or `undo`.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = ChangeStock))]
 #[serde(deny_unknown_fields)]
@@ -19,6 +19,11 @@ pub struct ChangeStockBody {
     #[serde(default, alias = "on_hand", skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "openapi", schema(maximum = 1_000_000_000_000u64))]
     pub set: Option<u64>,
+    /// The `index` of a write-off in the item's ledger, which is taken back as of its time and
+    /// location. It needs that write-off's `reason`. With it, `delta` is what that write-off should
+    /// have been, and the only other field is `note`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub undo: Option<u64>,
     /// `received`, `count`, `returned` or `correction`; for a loss `damaged`, `stolen`, `sent_back`
     /// (to the supplier) or `given_away`.
     #[cfg_attr(

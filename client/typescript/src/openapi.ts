@@ -1428,7 +1428,7 @@ export interface components {
              */
             next_after: number;
         };
-        /** @description `POST /v1/items/{id}/stock`: either `delta` or `set`. */
+        /** @description `POST /v1/items/{id}/stock`: `delta`, `set` or `undo`. */
         ChangeStock: {
             /**
              * Format: int64
@@ -1455,6 +1455,11 @@ export interface components {
              * @description The units on hand, including those that are sold and not shipped. Also named `on_hand`.
              */
             set?: number | null;
+            /**
+             * Format: int64
+             * @description The `index` of a write-off in the item's ledger, which is taken back as of its time and location. It needs that write-off's `reason`. With it, `delta` is what that write-off should have been, and the only other field is `note`.
+             */
+            undo?: number | null;
             /** @description Unless it is `false`, the item gets only one change with this `reason` and `reference`. */
             unique_reference?: boolean | null;
         };
@@ -2768,7 +2773,7 @@ export interface components {
             units: number;
             /**
              * Format: int64
-             * @description The number of its rows in the ledger.
+             * @description The number of its write-offs, without those that were taken back.
              */
             write_offs: number;
         };
@@ -4423,6 +4428,8 @@ export interface components {
             reference?: string | null;
             /** @description `held`, `confirmed`, `released` or `expired`. */
             status: string;
+            /** @description `true`: it is the hold of a channel order. Missing otherwise. */
+            stock_only?: boolean;
             /**
              * Format: int64
              * @description Sum of the lines, in cents.

@@ -32,7 +32,7 @@ pub(super) async fn run(args: Stock) -> Result<CommandOutput, CommandError> {
         let item = item.map_err(|error| named_items::retry_by_number(error, &name, number))?;
         return Ok(show_item(&item, decimals, json));
     }
-    change.note = args.note;
+    (change.undo, change.note) = (args.undo, args.note);
     change.new_goods = args.new_goods.then_some(true);
     let adjust = match &name {
         ItemName::Number(number) => AdjustStock::of_item(*number, &change),

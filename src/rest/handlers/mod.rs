@@ -56,6 +56,7 @@ mod stock_sheets;
 mod time_zone;
 mod tokens;
 mod ui;
+mod write_off_undo;
 
 use axum::{
     Router,

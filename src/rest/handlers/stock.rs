@@ -20,6 +20,7 @@ use pygmy_storage::{
 use super::{
     doubled,
     items::{changed_reply, check_sku_in_path, no_such_item},
+    write_off_undo::{self, Change},
 };
 use crate::{
     blocking::read_blocking,
@@ -46,7 +47,7 @@ use crate::{
         after a count. `received` and `returned` need a positive delta, a loss a negative one; \
         `set` needs `count` or `correction`. A delta cannot remove reserved or committed units. A \
         count can be lower: then the missing units are `backordered`. Arriving units serve the \
-        oldest orders that wait for them.",
+        oldest orders that wait for them. `undo` takes a mistaken write-off back.",
     params(
         ("id" = u64, Path, description = "The item number"),
         openapi::IfMatch,
@@ -70,7 +71,8 @@ pub(super) async fn change(
     params: Params,
     body: Result<Json<api::ChangeStockBody>, ApiError>,
 ) -> Result<Response, ApiError> {
-    let unique_reference = body.as_ref().ok().and_then(|Json(body)| body.unique_reference);
+    let body = write_off_undo::resolve(&api, body, |_| Some(id)).await?;
+    let unique_reference = body.sent.unique_reference;
     let version = |view: &View| view.item(id).map(|item| item.version);
     let precondition = api.precondition(&headers, false, version).await;
     let change = parse_write(|| to_command(id, params, body, precondition))?;
@@ -104,7 +106,9 @@ pub(super) async fn change_of_sku(
     params: Params,
     body: Result<Json<api::ChangeStockBody>, ApiError>,
 ) -> Result<Response, ApiError> {
-    let unique_reference = body.as_ref().ok().and_then(|Json(body)| body.unique_reference);
+    let item = |view: &View| view.state.item_with_sku_or_barcode(&sku).map(|item| item.id);
+    let body = write_off_undo::resolve(&api, body, item).await?;
+    let unique_reference = body.sent.unique_reference;
     let version = |view: &View| view.state.item_with_sku_or_barcode(&sku).map(|item| item.version);
     let precondition = api.precondition(&headers, false, version).await;
     let change = parse_write(|| {
@@ -166,12 +170,11 @@ async fn book(
 fn to_command(
     item: u64,
     params: Params,
-    body: Result<Json<api::ChangeStockBody>, ApiError>,
+    Change { sent: body, is_undo }: Change,
     precondition: Result<Precondition, ApiError>,
 ) -> Result<ChangeStock, ApiError> {
     params.finish()?;
-    let Json(body) = body?;
-    let (change, reason, fact) = check_change(&body)?;
+    let (change, reason, fact) = check_change(&body, is_undo)?;
     Ok(ChangeStock {
         item,
         change,
@@ -185,6 +188,7 @@ fn to_command(
 /// Checks a change of stock: its reason, and whether the reason allows this kind of change.
 fn check_change(
     change: &api::ChangeStockBody,
+    is_undo: bool,
 ) -> Result<(StockChange, StockReason, StockFact), ApiError> {
     let mut validator = Validator::default();
     let reason = StockReason::parse(&change.reason);
@@ -209,8 +213,9 @@ fn check_change(
             let detail = "must be positive for this reason; units that leave are damaged, stolen, \
                           sent_back (to the supplier) or given_away";
             validator.check(!arrives || delta > 0, "/delta", detail);
-            let is_loss = reason.is_some_and(StockReason::is_loss);
-            validator.check(!is_loss || delta < 0, "/delta", "must be negative for a loss");
+            let leaves = reason.is_some_and(StockReason::is_loss) && !is_undo;
+            let detail = "must be negative for a loss; `undo` takes a write-off back";
+            validator.check(!leaves || delta < 0, "/delta", detail);
             StockChange::Delta(delta)
         }
         (None, Some(set)) => {

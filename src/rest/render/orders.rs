@@ -245,6 +245,7 @@ pub(crate) fn reservation(reservation: &Reservation) -> api::ReservationDetails 
     details.ended_at = reservation.ended.map(|(_, at_ms)| time(at_ms));
     (details.index, details.version) = (reservation.index, reservation.version());
     details.metadata = reservation.metadata.entries().collect();
+    details.stock_only = reservation.is_stock_only;
     if let Some(pickup) = &reservation.pickup {
         details.pickup_location = Some(String::from(&*pickup.location));
         details.in_hand = pickup.is_in_hand;

@@ -33,7 +33,7 @@ pub(crate) use self::orders::*;
 pub use self::{
     aftermath::Aftermath,
     ledger::{LedgerCursor, LedgerPage, Movement, MovementReason},
-    losses::{Loss, Losses},
+    losses::{Loss, Losses, undo_reference},
     open_orders::{OpenOrders, Work},
     order_listing::{OrderFilter, OrderListing, OrderPage},
     orderable::{Orderable, StockCursor, StockPage, add_texts},

@@ -74,7 +74,7 @@ class ChangePage(TypedDict):
 
 
 class ChangeStock(TypedDict):
-    """`POST /v1/items/{id}/stock`: either `delta` or `set`."""
+    """`POST /v1/items/{id}/stock`: `delta`, `set` or `undo`."""
 
     delta: NotRequired[int | None]
     """Units to add, or to remove if negative."""
@@ -92,6 +92,8 @@ class ChangeStock(TypedDict):
     """The caller's own reference, kept in the ledger. At most 200 bytes in UTF-8."""
     set: NotRequired[int | None]
     """The units on hand, including those that are sold and not shipped. Also named `on_hand`."""
+    undo: NotRequired[int | None]
+    """The `index` of a write-off in the item's ledger, which is taken back as of its time and location. It needs that write-off's `reason`. With it, `delta` is what that write-off should have been, and the only other field is `note`."""
     unique_reference: NotRequired[bool | None]
     """Unless it is `false`, the item gets only one change with this `reason` and `reference`."""
 
@@ -610,7 +612,7 @@ class LossRow(TypedDict):
     units: int
     """Their units."""
     write_offs: int
-    """The number of its rows in the ledger."""
+    """The number of its write-offs, without those that were taken back."""
 
 
 class Losses(TypedDict):
@@ -1301,6 +1303,8 @@ class Reservation(TypedDict):
     """The caller's own reference."""
     status: str
     """`held`, `confirmed`, `released` or `expired`."""
+    stock_only: NotRequired[bool]
+    """`true`: it is the hold of a channel order. Missing otherwise."""
     total_cents: int
     """Sum of the lines, in cents."""
     version: NotRequired[int]

@@ -255,7 +255,7 @@ pub(in crate::cli) struct Stock {
     #[arg(
         long,
         allow_negative_numbers = true,
-        required_unless_present_any = ["set", "dismiss_withheld"],
+        required_unless_present_any = ["set", "undo", "dismiss_withheld"],
         conflicts_with = "set"
     )]
     pub(in crate::cli) delta: Option<i64>,
@@ -263,6 +263,11 @@ pub(in crate::cli) struct Stock {
     /// no shipments
     #[arg(long)]
     pub(in crate::cli) set: Option<u64>,
+    /// Take back the write-off with this index in `pygmy ledger`; name its --reason. With --delta,
+    /// correct it to that number
+    #[arg(long, value_name = "INDEX", requires = "reason")]
+    #[arg(conflicts_with_all = ["set", "dismiss_withheld"])]
+    pub(in crate::cli) undo: Option<u64>,
     /// No books have the further units yet, so offer them
     #[arg(long, conflicts_with = "dismiss_withheld")]
     pub(in crate::cli) new_goods: bool,

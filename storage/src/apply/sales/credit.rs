@@ -5,11 +5,12 @@ use super::orders::{add_order, charge, plan_order};
 use crate::{
     apply::{
         checks::{customer_limits::NewCounts, lookup::existing},
-        stock::{self, Movement},
+        stock::{self, Movement, Restocked},
     },
+    disk::level::LOSS_REASONS,
     model::{
-        ChargedLine, Credit, Event, OrderCharge, Outcome, PlaceOrder, RefundRow, Rejection,
-        StockReason, tracked_units,
+        ChargedLine, Credit, Event, ItemId, OrderCharge, OrderId, Outcome, PlaceOrder, RefundRow,
+        Rejection, StockReason, tracked_units,
     },
     state::State,
 };
@@ -28,6 +29,13 @@ pub(crate) fn take_back(
         arrival.check(state, &item)?;
         arrivals.push((id, arrival));
     }
+    let mut damaged = Vec::new();
+    if !credit.restock && state.level() >= LOSS_REASONS {
+        damaged.extend(tracked_units(&plan.lines));
+        if damaged.iter().any(|(_, units)| i64::try_from(*units).is_err()) {
+            return Err(Rejection::Overflow);
+        }
+    }
     for line in &mut plan.lines {
         (line.is_untracked, line.requires_shipping) = (true, None);
     }
@@ -45,5 +53,16 @@ pub(crate) fn take_back(
     for (item, arrival) in arrivals {
         stock::book(state, item, &arrival.returned_by(id), Event::Returned);
     }
+    write_off(state, id, damaged);
     Ok(Outcome::Ordered(id))
+}
+
+/// Gives damaged units the rows of a return with a receipt, so that they count as losses.
+fn write_off(state: &mut State, order: OrderId, damaged: Vec<(ItemId, u64)>) {
+    let amendment = state.amendment(order).expect("it begins with its return");
+    let (mut back, now) = (Restocked::new(amendment, state.source().spot(), None), state.index());
+    for (item, units) in damaged {
+        back.item(state, item, now, units).expect("the units of an item fit into a row");
+    }
+    back.store(state, StockReason::Returned, false);
 }
