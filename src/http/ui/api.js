@@ -172,7 +172,7 @@ function attempts(send) {
 /** Each sale makes a new version, so movements, dated counts and catalog fields need none. */
 function needsVersion(method, path, body) {
   const [, kind] = /^\/v1\/(items|skus|orders|reservations)\//.exec(path) ?? [];
-  const isMovement = Boolean(body?.delta);
+  const isMovement = Boolean(body?.delta || body?.undo);
   if (kind === "items" && (isMovement || body?.happened_at)) return false;
   if (/\/(withheld|codes)(\?|$)/.test(path)) return false;
   const isPatch = kind === "items" && method === "PATCH";

@@ -22,12 +22,13 @@ import { itemActions } from "./item-actions.js";
 import { stockByLocation } from "./item-locations.js";
 import { listing } from "./listing.js";
 import { chosenLocation, shelfOf, titleOf } from "./locations.js";
-import { reasonOf } from "./reasons.js";
+import { reasonOfRow } from "./reasons.js";
 import { reservationsOf, reserve } from "./reservations.js";
 import { buy, isForSale } from "./shop.js";
 import { sourceColumns, sourceFilter, usedColumns } from "./source.js";
 import { stockActions } from "./stock-actions.js";
 import { can, canAt, sees } from "./token.js";
+import { undoColumn } from "./write-off-undo.js";
 
 const PAGE_ROWS = 50;
 /** The ledger subtracts units when they are sold, and not when they are shipped. */
@@ -71,9 +72,11 @@ function steps(name, changes, format) {
 }
 
 const reasonCell = ({ reason, delta, other_location: other }) =>
-  other ? `${reason} ${delta < 0 ? "to" : "from"} ${titleOf(other)}` : reasonOf(reason);
+  other
+    ? `${reason} ${delta < 0 ? "to" : "from"} ${titleOf(other)}`
+    : reasonOfRow({ reason, delta });
 
-const ledgerTable = (rows, balanceName) =>
+const ledgerTable = (item, rows, balanceName) =>
   table("Ledger", rows, [
     ["Booked", (row) => time(row.at), "wraps"],
     ["Reason", reasonCell, "wraps"],
@@ -86,6 +89,7 @@ const ledgerTable = (rows, balanceName) =>
     ["Reference", (row) => row.reference, "clipped"],
     ...usedColumns(rows, [["Note", (row) => row.note, "clipped"]]),
     ...sourceColumns(rows),
+    ...usedColumns(rows, [undoColumn(item, rows)]),
   ]);
 
 export function page(context) {
@@ -162,7 +166,7 @@ export function page(context) {
       item.metadata && card("Metadata", facts(item.metadata)),
     );
     source.reveal(rows);
-    patch(movements, ledgerTable(rows, name), ledger.hasMore && more);
+    patch(movements, ledgerTable(item, rows, name), ledger.hasMore && more);
     ledgerCard.hidden = !sees.books();
   });
   return [view, ledgerCard];

@@ -46,7 +46,7 @@ macro_rules! files {
     };
 }
 
-static FILES: [File; 78] = files![
+static FILES: [File; 79] = files![
     "index.html",
     "icon.svg",
     "style.css",
@@ -125,6 +125,7 @@ static FILES: [File; 78] = files![
     "sheet-requests.js",
     "sheet-start.js",
     "sheet-warnings.js",
+    "write-off-undo.js",
 ];
 
 /// The reply to a `GET` of `/ui` or a path below it.

@@ -58,9 +58,11 @@ export function orderSearch(page) {
     ]);
     const found = distinct(others.flatMap(({ rows }) => rows)).sort((a, b) => a.id - b.id);
     if (parameters.sort === "-id") found.reverse();
+    // Only a shop writes a # before its number.
+    const isOfShop = text !== number && ofShops.rows.length > 0;
     return {
       // A customer on the phone reads out the number of the shop.
-      rows: distinct([...ofShops.rows, ...own.rows, ...found]),
+      rows: distinct([...ofShops.rows, ...(isOfShop ? [] : own.rows), ...found]),
       hasMore: [ofShops, ...others].some(({ hasMore }) => hasMore),
       isPartial: others[0].isPartial,
     };

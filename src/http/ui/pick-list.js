@@ -1,19 +1,21 @@
 // @ts-check
 // What to fetch from the shelves for the open orders of both kinds, as a page to print.
 
-/** @import { Order, OrderLine } from "../../../client/typescript/src/openapi.js" */
+/** @import { Item, Order, OrderLine } from "../../../client/typescript/src/openapi.js" */
 
-import { list } from "./api.js";
+import { get, list } from "./api.js";
 import { button, card, empty, filters, h, heading, patch, select, table, valuesOf } from "./dom.js";
 import { count, number, shortTime, time, withSku } from "./format.js";
 import { setQuery } from "./listing.js";
 import { follow } from "./live.js";
-import { titleOf } from "./locations.js";
+import { hasLocations, shelvesOf, titleOf } from "./locations.js";
 import { orderLink } from "./order-name.js";
 import { sourceFilter, usedColumns } from "./source.js";
 
 /** More than a day's packing. The next list has the next orders. */
 const ORDERS_MAX = 500;
+/** The numbers in one address, which a proxy may limit to a few kilobytes. */
+const ITEMS_PER_READ = 200;
 const STATES = { "": "Ready to ship", to_collect: "Ready for pickup" };
 
 /** @typedef {{ id: number, line: OrderLine, units: number, orders: number }} Pick */
@@ -38,11 +40,34 @@ function picksOf(orders) {
   return picks.sort((a, b) => key(a).localeCompare(key(b), undefined, { numeric: true }));
 }
 
-/** @type {[string, (pick: Pick) => unknown, string?][]} */
-const PICK_COLUMNS = [
+/**
+ * The present items of the picks by their numbers, in a store with several locations.
+ * @param {Pick[]} picks
+ * @param {AbortSignal} signal
+ * @returns {Promise<Map<number, Item>>}
+ */
+async function itemsOf(picks, signal) {
+  const items = new Map();
+  for (let first = 0; hasLocations() && first < picks.length; first += ITEMS_PER_READ) {
+    const ids = picks.slice(first, first + ITEMS_PER_READ).map(({ id }) => id);
+    const page = await get("/v1/items", { ids: ids.join() }, signal);
+    for (const item of page.items) items.set(item.id, item);
+  }
+  return items;
+}
+
+/** @param {Item | undefined} item */
+function whereItLies(item) {
+  const filled = item ? shelvesOf(item).filter(({ on_hand }) => on_hand > 0) : [];
+  return filled.map((shelf) => `${titleOf(shelf.location)}: ${number(shelf.on_hand)}`).join(", ");
+}
+
+/** @type {(items: Map<number, Item>) => [string, (pick: Pick) => unknown, string?][]} */
+const pickColumns = (items) => [
   ["SKU", ({ line }) => line.sku, "wraps"],
   ["Item", ({ line }) => line.title, "wide"],
   ["Units", ({ units }) => h("strong", number(units)), "right"],
+  ["On hand", ({ id }) => whereItLies(items.get(id)) || null, "wraps"],
   ["Orders", ({ orders }) => number(orders), "right"],
   ["Picked", () => "☐", "right"],
 ];
@@ -81,10 +106,11 @@ export function page({ query, signal }) {
     const which = [STATES[state], others.channel, titleOf(location)].filter(Boolean).join(" · ");
     const orders = `${hasMore ? "the oldest " : ""}${count(rows.length, "order")}`;
     const picks = picksOf(rows);
+    const columns = usedColumns(picks, pickColumns(await itemsOf(picks, signal)));
     patch(
       view,
       h("p", `${which}: ${orders}, as of ${time(Date.now())} on ${new Date().toDateString()}.`),
-      card("Items to pick", table("Items", picks, usedColumns(picks, PICK_COLUMNS))),
+      card("Items to pick", table("Items", picks, columns)),
       card("Orders to pack", table("Orders", rows, usedColumns(rows, ORDER_COLUMNS))),
     );
   });

@@ -14,3 +14,7 @@ const OTHERS = { unshipped: "shipment taken back", committed: "sold, not shipped
 
 /** @param {string} reason */
 export const reasonOf = (reason) => LOSSES[reason]?.toLowerCase() ?? OTHERS[reason] ?? reason;
+
+/** @param {{ reason: string, delta: number }} row */
+export const reasonOfRow = ({ reason, delta }) =>
+  reason in LOSSES && delta > 0 ? "write-off taken back" : reasonOf(reason);

@@ -74,10 +74,10 @@ const releaseForm = (reservation, change) => ({
   done: ({ id }) => `Reservation ${id} is released.`,
 });
 
-export function actions({ id, status, channel, reference }) {
+export function actions({ id, status, channel, stock_only }) {
   const isHeld = status === "held";
   // A till also sees what waits at its location, and a branch releases all but the holds of shops.
-  const isOwn = !isConfined() || channel === token.channel || (isBranch() && !reference);
+  const isOwn = !isConfined() || channel === token.channel || (isBranch() && !stock_only);
   if (!canAt("order") || !isOwn || !(isHeld || status === "expired")) return null;
   const opener = (text, formOf) =>
     button(text, () => askAbout("reservation", id, formOf), { about: `reservation ${id}` });

@@ -112,6 +112,8 @@ function sheet(kind, place, start, signal) {
   let moved = null;
   /** Whether the time of an undone booking was filled in. The clerk may remove it again. */
   let hasFirstTime = false;
+  /** Whether a file of minimums has only other locations. It moves no goods, so its rows decide. */
+  let isForOthers = false;
   const draft = createDraft(kind, place, start.draft, onedit, signal);
   const ends = kind.isTransfer && { from: "From", to: "To" };
   const fields = place.at ? { ...FIELDS, location: "Location", ...ends } : FIELDS;
@@ -238,6 +240,7 @@ function sheet(kind, place, start, signal) {
     // A corrected file keeps `fileTime`, or it would undo the sales since the first preview.
     file = chosen;
     moved = null;
+    isForOthers = false;
     draft.detach();
     patch(fileName, file.name);
     fileForm.reset();
@@ -256,7 +259,7 @@ function sheet(kind, place, start, signal) {
       },
       answers: { goods, order: order.value(), movedAt: moved?.at },
     };
-    return requestsOf(kind, place, input, isPreview);
+    return requestsOf(kind, file && isForOthers ? { fields: {} } : place, input, isPreview);
   }
 
   /** The table of a preview or a result, for the details that were sent. */
@@ -361,6 +364,10 @@ function sheet(kind, place, start, signal) {
     const rows = isAboutRows && problem.errors?.map((one) => h("li", plain(one.detail)));
     const list = rows?.length > 1 && h("ul", rows);
     const isUnused = file && problem.errors?.[0]?.pointer === "/location" && problem.status === 422;
+    if (isUnused && kind.isSetting && !isForOthers) {
+      isForOthers = true;
+      return check();
+    }
     show("bad", [isUnused ? LOCATION_UNUSED : reword(problem, draft.details), suffix], list, again);
   }
 

@@ -16,7 +16,7 @@ import {
   ownLocation,
   titleOf,
 } from "./locations.js";
-import { LOSSES, reasonOf } from "./reasons.js";
+import { LOSSES, reasonOfRow } from "./reasons.js";
 import { can, canAt, isClerk, sees, token } from "./token.js";
 import { notify } from "./write.js";
 
@@ -68,7 +68,10 @@ async function lastMovements(item) {
   const movement = ({ at, delta, reason, reference, note, location }) =>
     h(
       "li",
-      [`${signed(delta)} ${reasonOf(reason)} `, location && `at ${titleOf(location)} `],
+      [
+        `${signed(delta)} ${reasonOfRow({ reason, delta })} `,
+        location && `at ${titleOf(location)} `,
+      ],
       h("span.muted", time(at)),
       h("p", [reference, note].filter(Boolean).join(" · ")),
     );
@@ -120,7 +123,7 @@ async function writeOffsSince({ id, version }, cursor) {
   const newer = page.rows.filter(({ index }) => index > version);
   const hasMore = newer.length === page.rows.length && page.next_cursor;
   const others = hasMore ? await writeOffsSince({ id, version }, page.next_cursor) : [];
-  return [...newer.filter(({ reason }) => reason in LOSSES), ...others];
+  return [...newer.filter(({ reason, delta }) => reason in LOSSES && delta < 0), ...others];
 }
 
 /** Takes the place of the version. A retry does not look again, or it would find its own row. */
@@ -138,7 +141,7 @@ function unlessWrittenOff(item, place, send) {
   }
   // A colleague can still come between the check and the write, above all before a retry.
   function warn(rows) {
-    const text = `“${item.title}” has a new write-off. For the same loss, use “Count”.`;
+    const text = `“${item.title}” has a new write-off. For the same loss, undo one of them.`;
     if (rows.length > 1) notify("warn", text);
   }
   let checked;

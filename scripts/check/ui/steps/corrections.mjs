@@ -268,3 +268,46 @@ export async function transferShowsBothEnds() {
   await see(page, `[data-title='On hand at ${PORT}']`, /^3$/);
   await press(page, "Remove");
 }
+
+export async function mistypedWriteOffIsTakenBack() {
+  const vase = await newItem("URN", { town: 40 });
+  await open(page, `/items/${vase.id}`);
+  await api("POST", `/v1/items/${vase.id}/stock`, {
+    delta: -30,
+    reason: "given_away",
+    location: "town",
+  });
+  const lost = { "Units really lost": "3" };
+  await act(page, "Undo: 30 units given away", lost, `has 37 units on hand at ${TOWN}`);
+  await see(page, "td", "write-off taken back");
+  assert.equal(await page.locator("[aria-label=Ledger] button").count(), 0);
+}
+
+export async function countNamesShortReservations() {
+  const jug = await newItem("EWER", { port: 1 });
+  const promise = { lines: [lineOf(jug, 1)], pickup_location: "port" };
+  const { id } = await api("POST", "/v1/reservations", promise);
+  await open(page, "/count?location=port");
+  await enter(page, "EWER", 0);
+  await preview(page);
+  await see(page, ".note.warn", `Reservations that lack units as a result: ${id} (EWER)`);
+  await press(page, "Remove");
+}
+
+export async function minimumsFollowTheirFile() {
+  await newItem("LADLE", { main: 1 });
+  await open(page, "/minimums?location=main");
+  await drop(page, "minimums.csv", Buffer.from("SKU;Location;Minimum\nLADLE;port;3\n"));
+  await settle(page, "This is a preview");
+  await press(page, /^Book/);
+  await settle(page, `The minimums are set at ${PORT}`);
+}
+
+export async function numberWithHashIsThatOfTheShop() {
+  const line = lineOf(await newItem("SIEVE", { main: 2 }), 1);
+  const { id } = await api("POST", "/v1/orders", { lines: [line] });
+  await report(`shop:${id}`, 1, [line]);
+  await open(page, `/orders?q=%23${id}`);
+  await see(page, "tbody tr:first-child", `shop:${id}`);
+  assert.equal(await page.getByRole("link", { name: `Order ${id}`, exact: true }).count(), 0);
+}

@@ -186,6 +186,7 @@ async function findWebOrders(office, kettle, channel) {
   await see(office, "tbody tr:only-child", `${channel}:81051`);
   await follow(office, "Pick list");
   await see(office, "[aria-label=Items] tbody tr:only-child", new RegExp(`${kettle.sku}.*3`));
+  await see(office, "[data-title='On hand']", `main: 10, ${PORT}: 5`);
   await office.emulateMedia({ media: "print" });
   assert.equal(await office.locator("nav:visible, button:visible, select:visible").count(), 0);
   await office.emulateMedia({ media: "screen" });
@@ -295,4 +296,17 @@ export async function refusedButtonsAreNotOffered() {
   await open(till, "/stock?q=HAT");
   await see(till, `[data-title='${PORT}']`, "1 put aside");
   await till.close();
+}
+
+export async function branchReleasesAllButHolds() {
+  const cap = await newItem("CAP", { port: 2 });
+  const promise = { lines: [lineOf(cap, 1)], pickup_location: "port" };
+  const aside = await api("POST", "/v1/reservations", { ...promise, reference: "call 7" });
+  await api("PUT", "/v1/channel-orders/web:cap/hold", promise);
+  const phone = await signedIn(LAPTOP, { branch: true, location: "port" });
+  await open(phone, `/items/${cap.id}`);
+  await see(phone, "td", "web:cap");
+  assert.equal(await phone.locator("[aria-label=Reservations] tbody button").count(), 1);
+  await act(phone, `Release: reservation ${aside.id}`, {}, "is released");
+  await phone.close();
 }
