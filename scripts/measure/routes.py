@@ -24,7 +24,7 @@ from pathlib import Path
 from string import Template
 from typing import Any, NamedTuple
 
-ROUNDS, STARTS, TIMEOUT_S = 9, 3, 120
+ROUNDS, STARTS, TIMEOUT_S = 9, 3, 600
 # A read that has taken this long in all is not repeated.
 BUDGET_MS = 3000
 # A row is marked if the large store needs this many times as long, and this much longer.
