@@ -70,7 +70,7 @@ async fn opposite(
     validator.check(change.reason == reason, "/reason", detail);
     let remaining = sent.delta.unwrap_or(0);
     let detail = format_args!(
-        "must be from {} to 0, for the units that were really lost; write further ones off anew",
+        "must be from {} to 0, for the units that were really lost; further ones need a write-off",
         row.delta + 1
     );
     validator.check(row.delta < remaining && remaining <= 0, "/delta", detail);
