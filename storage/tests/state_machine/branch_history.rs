@@ -130,7 +130,7 @@ fn office_reads_only_what_it_seeks() {
     let shop_number = Some("1050".to_owned());
     assert_eq!(listed(OrderListing { shop_number, ..OrderFilter::default().into() }), [1]);
     let early = OrderFilter { to_ms: Some(1500), ..OrderFilter::default() };
-    assert_eq!(listed(OrderListing { is_by_sale: true, ..early.into() }), [1]);
+    assert_eq!(listed(OrderListing { is_by_sale: true, ..early.into() }), [1, 2]);
     let losses = view.losses(&(0..u64::MAX), None).unwrap();
     assert!(losses.iter().map(|((reason, _), loss)| (*reason, loss.units)).eq([("stolen", 3)]));
 }

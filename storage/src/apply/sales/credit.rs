@@ -32,9 +32,9 @@ pub(crate) fn take_back(
     let mut damaged = Vec::new();
     if !credit.restock && state.level() >= LOSS_REASONS {
         damaged.extend(tracked_units(&plan.lines));
-        if damaged.iter().any(|(_, units)| i64::try_from(*units).is_err()) {
-            return Err(Rejection::Overflow);
-        }
+    }
+    for (id, units) in &damaged {
+        existing(state, *id)?.has_room_for(*units).then_some(()).ok_or(Rejection::Overflow)?;
     }
     for line in &mut plan.lines {
         (line.is_untracked, line.requires_shipping) = (true, None);
@@ -62,7 +62,8 @@ fn write_off(state: &mut State, order: OrderId, damaged: Vec<(ItemId, u64)>) {
     let amendment = state.amendment(order).expect("it begins with its return");
     let (mut back, now) = (Restocked::new(amendment, state.source().spot(), None), state.index());
     for (item, units) in damaged {
-        back.item(state, item, now, units).expect("the units of an item fit into a row");
+        let copy = back.item(state, item, now, units).ok().flatten();
+        copy.expect("the item exists, and has room").write_off_unsold(units);
     }
     back.store(state, StockReason::Returned, false);
 }

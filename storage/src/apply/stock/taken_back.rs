@@ -70,6 +70,12 @@ impl TakenBack {
         self.item.write_off_sold(units).ok_or_else(|| self.item.delivered())
     }
 
+    /// Writes off returned units whose sale the store does not have. The item has room for them.
+    pub(crate) fn write_off_unsold(&mut self, units: u64) {
+        self.item.received += units;
+        self.item.written_off += units;
+    }
+
     /// Gives shipped units back to their order, and returns how many of them it waits for. If
     /// others wait, it joins their queue, because the shipment may have taken their units.
     pub(crate) fn unship(
