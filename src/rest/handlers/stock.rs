@@ -71,11 +71,12 @@ pub(super) async fn change(
     params: Params,
     body: Result<Json<api::ChangeStockBody>, ApiError>,
 ) -> Result<Response, ApiError> {
+    parse_write(|| params.finish())?;
     let body = write_off_undo::resolve(&api, body, |_| Some(id)).await?;
     let unique_reference = body.sent.unique_reference;
     let version = |view: &View| view.item(id).map(|item| item.version);
     let precondition = api.precondition(&headers, false, version).await;
-    let change = parse_write(|| to_command(id, params, body, precondition))?;
+    let change = parse_write(|| to_command(id, body, precondition))?;
     book(&api, &headers, None, change, unique_reference).await
 }
 
@@ -106,15 +107,13 @@ pub(super) async fn change_of_sku(
     params: Params,
     body: Result<Json<api::ChangeStockBody>, ApiError>,
 ) -> Result<Response, ApiError> {
+    parse_write(|| check_sku_in_path(&sku).and_then(|()| params.finish()))?;
     let item = |view: &View| view.state.item_with_sku_or_barcode(&sku).map(|item| item.id);
     let body = write_off_undo::resolve(&api, body, item).await?;
     let unique_reference = body.sent.unique_reference;
     let version = |view: &View| view.state.item_with_sku_or_barcode(&sku).map(|item| item.version);
     let precondition = api.precondition(&headers, false, version).await;
-    let change = parse_write(|| {
-        check_sku_in_path(&sku)?;
-        to_command(0, params, body, precondition)
-    })?;
+    let change = parse_write(|| to_command(0, body, precondition))?;
     book(&api, &headers, Some(sku), change, unique_reference).await
 }
 
@@ -169,11 +168,9 @@ async fn book(
 
 fn to_command(
     item: u64,
-    params: Params,
     Change { sent: body, is_undo }: Change,
     precondition: Result<Precondition, ApiError>,
 ) -> Result<ChangeStock, ApiError> {
-    params.finish()?;
     let (change, reason, fact) = check_change(&body, is_undo)?;
     Ok(ChangeStock {
         item,
