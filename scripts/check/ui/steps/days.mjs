@@ -139,6 +139,8 @@ async function serveCustomers(phone, coat, tag, [own, foreign]) {
   await open(phone, "/");
   await follow(phone, /^To collect: [1-9]/);
   await follow(phone, `Order ${own.id}`);
+  // The list has this button, too, until the order's page replaces it.
+  await see(phone, "h1", `Order ${own.id}`);
   await act(phone, /^Hand over/, {}, `is handed over at ${PORT}`);
   await act(phone, /^Take back/, {}, "is taken back");
   await act(phone, /^Hand over/, {}, `is handed over at ${PORT}`);
