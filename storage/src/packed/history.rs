@@ -398,11 +398,22 @@ impl History {
 
     /// The order in this row. It may have data that was erased since.
     pub fn order(&self, row: u64) -> Result<Arc<Order>> {
+        self.read(|engine| self.order_part(engine, row, Access::Repeated)?.row(row).cloned())
+    }
+
+    /// The order in this row and as few others as possible, for a scan that skips most rows.
+    pub(crate) fn orders_around(&self, row: u64) -> Result<SharedChunk<Order>> {
+        self.read(|engine| self.order_part(engine, row, Access::Sequential))
+    }
+
+    fn order_part(
+        &self,
+        engine: &dyn Engine,
+        row: u64,
+        access: Access,
+    ) -> Result<SharedChunk<Order>> {
         let place = (row / CHUNK_ROWS, Some(order_chunk::part_of(row)));
-        self.read(|engine| {
-            let read = || order_chunk::read_around(engine, row);
-            self.orders.piece(place, Access::Repeated, read)?.1.row(row).cloned()
-        })
+        Ok(self.orders.piece(place, access, || order_chunk::read_around(engine, row))?.1)
     }
 
     /// The orders of a chunk, for a scan. They may have data that was erased since.

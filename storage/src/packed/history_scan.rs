@@ -105,14 +105,16 @@ pub(crate) enum Step<T> {
 pub(crate) struct HistoryScan<'a, T, R> {
     sequence: &'a Sequence<Arc<T>>,
     summaries: Summaries,
-    /// Reads a packed chunk.
+    /// Reads a packed row with its neighbours: the whole chunk, or a part of it.
     read: R,
     criteria: Criteria<'a>,
     order: ScanOrder,
     /// The remaining rows.
     left: Range<u64>,
-    /// The current chunk; the inner `None` means that its rows are in memory.
-    current: Option<(u64, Option<SharedChunk<T>>)>,
+    /// The number of the current chunk.
+    chunk: Option<u64>,
+    /// The packed rows that were read last.
+    packed: Option<SharedChunk<T>>,
 }
 
 impl<'a, T: Indexed, R: Fn(u64) -> Result<SharedChunk<T>>> HistoryScan<'a, T, R> {
@@ -126,7 +128,7 @@ impl<'a, T: Indexed, R: Fn(u64) -> Result<SharedChunk<T>>> HistoryScan<'a, T, R>
         rows: Range<u64>,
     ) -> Self {
         let left = criteria.narrow(&summaries, rows.start..rows.end.min(sequence.next()));
-        Self { sequence, summaries, read, criteria, order, left, current: None }
+        Self { sequence, summaries, read, criteria, order, left, chunk: None, packed: None }
     }
 
     /// The boundary between the scanned and the remaining rows.
@@ -152,17 +154,15 @@ impl<'a, T: Indexed, R: Fn(u64) -> Result<SharedChunk<T>>> HistoryScan<'a, T, R>
                 ScanOrder::NewestFirst => self.left.end - 1,
             };
             let chunk = number / CHUNK_ROWS;
-            if self.current.as_ref().is_none_or(|(current, _)| *current != chunk) {
+            if self.chunk != Some(chunk) {
                 if !self.may_match(chunk) {
                     self.skip(chunk);
                     continue;
                 }
-                let packed = number < self.sequence.base();
-                if packed && !budget.take() {
+                if number < self.sequence.base() && !budget.take() {
                     return Ok(Step::OverBudget);
                 }
-                let rows = packed.then(|| (self.read)(chunk)).transpose()?;
-                self.current = Some((chunk, rows));
+                self.chunk = Some(chunk);
             }
             let row = self.row(number)?;
             match self.order {
@@ -200,13 +200,16 @@ impl<'a, T: Indexed, R: Fn(u64) -> Result<SharedChunk<T>>> HistoryScan<'a, T, R>
         }
     }
 
-    /// A row of the current chunk.
-    fn row(&self, number: u64) -> Result<Arc<T>> {
-        let row = match &self.current {
-            Some((_, Some(chunk))) => number
-                .checked_sub(chunk.first)
-                .and_then(|offset| chunk.rows.get(usize::try_from(offset).ok()?)),
-            Some((_, None)) | None => self.sequence.get(number),
+    /// A row of the current chunk. Reads it unless it was read with an earlier one.
+    fn row(&mut self, number: u64) -> Result<Arc<T>> {
+        let row = if number >= self.sequence.base() {
+            self.sequence.get(number)
+        } else {
+            let rows = match self.packed.take().filter(|rows| rows.get(number).is_some()) {
+                Some(rows) => rows,
+                None => (self.read)(number)?,
+            };
+            self.packed.insert(rows).get(number)
         };
         row.cloned().ok_or_else(|| {
             let chunk = T::chunk(number / CHUNK_ROWS);
@@ -270,9 +273,9 @@ mod tests {
         let mut left = 0..u64::MAX;
         loop {
             let read_chunks = RefCell::new(Vec::new());
-            let read = |number| {
-                read_chunks.borrow_mut().push(number);
-                Ok(chunk(number))
+            let read = |row| {
+                read_chunks.borrow_mut().push(row / CHUNK_ROWS);
+                Ok(chunk(row / CHUNK_ROWS))
             };
             let mut scan = HistoryScan::new(
                 &sequence,
@@ -366,7 +369,7 @@ mod tests {
     fn chunks_without_summary_are_read() {
         let sequence = Sequence::with_rows(PACKED, []);
         let criteria = of_keys(&[item_key(5000)]);
-        let read = |number| Ok(chunk(number));
+        let read = |row| Ok(chunk(row / CHUNK_ROWS));
         let mut scan = HistoryScan::new(
             &sequence,
             Summaries::new(),

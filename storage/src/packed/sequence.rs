@@ -32,10 +32,14 @@ impl<T> Chunk<T> {
         }
     }
 
+    /// The row with this number, if it is one of these.
+    pub(super) fn get(&self, number: u64) -> Option<&T> {
+        self.rows.get(usize::try_from(number.checked_sub(self.first)?).ok()?)
+    }
+
     /// The row with this number, which a full chunk must have.
     pub(crate) fn row(&self, number: u64) -> Result<&T> {
-        let offset = number.checked_sub(self.first).and_then(|at| usize::try_from(at).ok());
-        let row = offset.and_then(|offset| self.rows.get(offset));
+        let row = self.get(number);
         row.ok_or_else(|| Error::corrupt("the history", format!("row {number} is missing")))
     }
 }

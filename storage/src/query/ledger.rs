@@ -126,7 +126,7 @@ impl View {
         let mut sales = Head::new(HistoryScan::new(
             state.orders.sales(),
             history.index().orders(),
-            |number| self.order_chunk(number),
+            |row| self.order_chunk(row / CHUNK_ROWS),
             criteria.clone(),
             ScanOrder::NewestFirst,
             0..if selection.has_orders() { before.orders } else { 0 },
@@ -135,7 +135,7 @@ impl View {
         let mut changes = Head::new(HistoryScan::new(
             state.catalog.ledger(),
             history.index().ledger(),
-            |number| history.ledger_chunk(number),
+            |row| history.ledger_chunk(row / CHUNK_ROWS),
             Criteria { chunks: Some(&may_match), ..criteria },
             ScanOrder::NewestFirst,
             0..before.ledger,

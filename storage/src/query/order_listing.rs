@@ -96,7 +96,7 @@ impl OrderListing {
     }
 
     /// Whether an open order may have the wanted channel and location. Forgotten orders lie far
-    /// apart, so each one that is read costs a chunk.
+    /// apart, so each one that is read costs a chunk or a part of one.
     fn may_list(&self, row: &Amendment, location: Option<&Arc<str>>) -> bool {
         // Only an order that commits its units has had its amendment since its sale.
         let knows_channel = row.commits;
@@ -265,7 +265,10 @@ impl View {
             chunks: Some(&chunk_may_match),
             rows: has_list.then_some(&first_row),
         };
-        let read = |number| self.order_chunk(number);
+        let read = |row| match has_list || listing.id.is_some() {
+            true => Ok(state.orders.without_erased(self.history.orders_around(row)?)),
+            false => self.order_chunk(row / CHUNK_ROWS),
+        };
         let summaries = self.history.index().orders();
         let mut scan =
             HistoryScan::new(state.orders.sales(), summaries, read, criteria, direction, rows);

@@ -155,3 +155,27 @@ fn read_ends_with_its_request() {
     assert!(matches!(read_for(own, || view.order(1)), Err(Error::Abandoned)));
     assert!(view.order(1).is_ok());
 }
+
+/// The cache shows what was decoded: another part of the same chunk must be read after the list.
+#[test]
+fn open_order_is_listed_from_its_part() {
+    let mut m = Machine::latest();
+    for command in [stock_policy(true), put_with_sku(2, 2 * CHUNK_ROWS)] {
+        m.run(command);
+    }
+    let open = [3, 4, 300, CHUNK_ROWS];
+    for id in 1..=CHUNK_ROWS {
+        let shipped = u64::from(!open.contains(&id));
+        let mut command = report(id, 1, &[(2, [1, shipped, 0])].into(), false);
+        m.view().search_reference(&mut command).unwrap();
+        m.run(command);
+    }
+    m.age_orders();
+    let m = m.restarted();
+    let listing = OrderListing { work: Some(Work::Any), ..OrderFilter::default().into() };
+    let page = m.view().list_orders(&listing, None, 9).unwrap();
+    assert!(page.rows.iter().map(|row| row.order.id).eq(open));
+    let read = m.history.chunks_read();
+    m.view().order(600).unwrap();
+    assert_eq!(m.history.chunks_read(), read + 1);
+}
