@@ -667,6 +667,19 @@ pub(super) fn refused_delivery(reply: &Reply) -> Response {
     with_write_headers(reply, refusal(reply).detail(detail).advice(advice).into_response())
 }
 
+/// [`refused_item`] for the undo of a write-off, whose reference the client has not chosen.
+pub(super) fn refused_undo(reply: &Reply) -> Response {
+    let error = refusal(reply).without_line();
+    let error = match error.code() {
+        Code::ReferenceTaken | Code::ReferenceReused => error.detail(
+            "This write-off is corrected already. Nothing was changed. If the stock is still \
+             wrong, write off further units, or count the shelf.",
+        ),
+        _ => error,
+    };
+    with_write_headers(reply, error.into_response())
+}
+
 fn refusal(reply: &Reply) -> ApiError {
     match &reply.applied.outcome {
         Outcome::Rejected(why) => rejection(why),

@@ -33,7 +33,6 @@ function form(item, { index, reason, delta, at, location = MAIN }) {
     /** @param {{ lost: string }} values */
     request: ({ lost }) =>
       prepare("POST", `/v1/items/${item.id}/stock`, { undo: index, reason, delta: -lost || 0 }),
-    explain: ({ code }) => code === "reference_taken" && "This write-off is corrected already.",
     /** @param {Item} stored */
     done: (stored) => `The write-off is corrected. “${stored.title}” has ${onHand(stored)}.`,
   };
@@ -50,7 +49,8 @@ export function undoColumn(item, rows) {
   /** @param {LedgerRow} row */
   function action(row) {
     const isWriteOff = row.reason in LOSSES && row.delta < 0 && !row.order;
-    if (!isWriteOff || references.has(`undo-${row.index}`) || !canAt("stock")) return null;
+    const isUndone = references.has(`undo of write-off ${row.index}`);
+    if (!isWriteOff || isUndone || !canAt("stock")) return null;
     const about = `${count(-row.delta, "unit")} ${reasonOf(row.reason)}`;
     return button("Undo", () => ask(form(item, row)), { about });
   }

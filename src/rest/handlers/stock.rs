@@ -73,11 +73,11 @@ pub(super) async fn change(
 ) -> Result<Response, ApiError> {
     parse_write(|| params.finish())?;
     let body = write_off_undo::resolve(&api, body, |_| Some(id)).await?;
-    let unique_reference = body.sent.unique_reference;
+    let (unique_reference, is_undo) = (body.sent.unique_reference, body.is_undo);
     let version = |view: &View| view.item(id).map(|item| item.version);
     let precondition = api.precondition(&headers, false, version).await;
     let change = parse_write(|| to_command(id, body, precondition))?;
-    book(&api, &headers, None, change, unique_reference).await
+    book(&api, &headers, None, change, unique_reference, is_undo).await
 }
 
 /// `POST /v1/skus/{sku}/stock`
@@ -110,11 +110,11 @@ pub(super) async fn change_of_sku(
     parse_write(|| check_sku_in_path(&sku).and_then(|()| params.finish()))?;
     let item = |view: &View| view.state.item_with_sku_or_barcode(&sku).map(|item| item.id);
     let body = write_off_undo::resolve(&api, body, item).await?;
-    let unique_reference = body.sent.unique_reference;
+    let (unique_reference, is_undo) = (body.sent.unique_reference, body.is_undo);
     let version = |view: &View| view.state.item_with_sku_or_barcode(&sku).map(|item| item.version);
     let precondition = api.precondition(&headers, false, version).await;
     let change = parse_write(|| to_command(0, body, precondition))?;
-    book(&api, &headers, Some(sku), change, unique_reference).await
+    book(&api, &headers, Some(sku), change, unique_reference, is_undo).await
 }
 
 async fn book(
@@ -123,6 +123,7 @@ async fn book(
     sku: Option<String>,
     change: ChangeStock,
     unique_reference: Option<bool>,
+    is_undo: bool,
 ) -> Result<Response, ApiError> {
     // The log of an earlier level has no other loss.
     if change.reason.is_loss() && change.reason != StockReason::Damaged {
@@ -150,6 +151,9 @@ async fn book(
     let reply = api.write_fact(headers, command, unique_reference).await?;
     if is_delivery && matches!(reply.applied.outcome, Outcome::Rejected(_)) {
         return Ok(errors::refused_delivery(&reply));
+    }
+    if is_undo && matches!(reply.applied.outcome, Outcome::Rejected(_)) {
+        return Ok(errors::refused_undo(&reply));
     }
     let (Outcome::Item(item), Some((before, change))) = (&reply.applied.outcome, earlier) else {
         return Ok(changed_reply(headers, &reply));

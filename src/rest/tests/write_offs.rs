@@ -33,9 +33,26 @@ async fn undo_restores_shelf_and_losses_once() {
     for _ in 0..2 {
         ok(&store, post("/v1/skus/L/stock", &undo).key("retried")).await;
     }
-    assert_eq!(store.send(change(&undo)).await.json()["code"], "reference_taken");
+    for (delta, code) in [(0, "reference_taken"), (-1, "reference_reused")] {
+        let mut again = undo.clone();
+        again["delta"] = json!(delta);
+        let problem = store.send(change(&again)).await.json();
+        assert_eq!(problem["code"], code);
+        assert!(problem["detail"].as_str().unwrap().contains("corrected already"), "{problem}");
+    }
     assert_eq!(shelves(&store).await, "main 5, outlet 4, town 3");
     assert_eq!(losses(&store).await, [""; 0]);
+}
+
+#[tokio::test]
+async fn reference_of_clerk_blocks_no_undo() {
+    let store = lamps().await;
+    let undo = mistake(&store).await;
+    let mut loss = json!({ "delta": -1, "reason": "stolen", "location": "town" });
+    loss["reference"] = json!(format!("undo-{}", undo["undo"]));
+    ok(&store, change(&loss)).await;
+    ok(&store, change(&undo)).await;
+    assert_eq!(shelves(&store).await, "main 5, outlet 4, town 2");
 }
 
 #[tokio::test]

@@ -24,9 +24,10 @@ pub struct Loss {
 /// By the name of the reason, and the location.
 pub type Losses = BTreeMap<(&'static str, Arc<str>), Loss>;
 
-/// The reference of the row that takes back the write-off with a log index.
+/// The reference of the row that takes back the write-off with a log index. It must not be one that
+/// a clerk would choose, such as `undo-57`.
 pub fn undo_reference(write_off: LogIndex) -> String {
-    format!("undo-{write_off}")
+    format!("undo of write-off {write_off}")
 }
 
 impl View {
