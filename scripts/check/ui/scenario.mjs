@@ -151,6 +151,7 @@ const STEPS = [
   corrections.transferShowsBothEnds,
   corrections.mistypedWriteOffIsTakenBack,
   corrections.countNamesShortReservations,
+  corrections.oneItemNamesBrokenPromises,
   corrections.minimumsFollowTheirFile,
   corrections.numberWithHashIsThatOfTheShop,
   days.branchWorksAllDay,

@@ -4,7 +4,7 @@
 import { Problem, get, hasShipments, list, prepare, readAt } from "./api.js";
 import { amount, ask, askAbout, askAfter, units } from "./dialog.js";
 import { button, field, h, select } from "./dom.js";
-import { newGoodsBox, newGoodsOf } from "./doubled.js";
+import { adviceIn, newGoodsBox, newGoodsOf } from "./doubled.js";
 import { count, money, number, signed, time, toCents, withSku } from "./format.js";
 import { dismissWithheld, setMinimum } from "./item-locations.js";
 import {
@@ -47,6 +47,12 @@ function onHand(item, place) {
   const here = `“${item.title}” has ${count(onHandAt(item, place), "unit")} on hand`;
   const all = hasLocations() ? `${atLocation(place)}, and ${number(item.stock)} in all` : "";
   return `${here}${all}.${awaited(item) ? ` Customers wait for ${number(awaited(item))}.` : ""}`;
+}
+
+/** The reservations and the orders that a change has taken units from. */
+function whoLacks(stored) {
+  const texts = ["short_reservations", "waiting_orders"].flatMap((it) => adviceIn([stored], it));
+  return texts.length > 0 && h("strong", ` ${texts.join(" ")}`);
 }
 
 /** What a form does to its shelf. `unitsAfter` gets the units before. */
@@ -186,7 +192,7 @@ async function writeOffForm(item, place) {
     request,
     explain,
     effect: ({ delta, location }) => shelfEffect(item, location, (units) => units - +delta),
-    done: (stored) => onHand(stored, place),
+    done: (stored) => [onHand(stored, place), whoLacks(stored)],
   };
 }
 
@@ -223,7 +229,7 @@ async function countForm(item, place) {
     fields: [locationField(item, place), counted, referenceField(), asks && newGoodsBox()],
     request,
     effect: ({ set, location }) => shelfEffect(item, location, () => Number(set)),
-    done: (stored) => [onHand(stored, place), ` ${asOf}`, withheld(stored)],
+    done: (stored) => [onHand(stored, place), ` ${asOf}`, whoLacks(stored), withheld(stored)],
   };
 }
 

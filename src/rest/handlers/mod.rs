@@ -15,6 +15,7 @@ pub(crate) mod amendments;
 mod availability;
 mod backup;
 mod batch;
+mod broken_promises;
 mod changes;
 mod channel_order_list;
 pub(crate) mod channel_orders;

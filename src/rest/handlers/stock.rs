@@ -18,7 +18,7 @@ use pygmy_storage::{
 };
 
 use super::{
-    doubled,
+    broken_promises, doubled,
     items::{changed_reply, check_sku_in_path, no_such_item},
     write_off_undo::{self, Change},
 };
@@ -131,14 +131,17 @@ async fn book(
         api.require_level(LOSS_REASONS, &view).map_err(errors::not_applied)?;
     }
     let is_unique = unique_reference.unwrap_or(change.reference.is_some());
+    let may_lower = matches!(change.change, StockChange::Set(_) | StockChange::Delta(..0));
     let before = api.node.peek(|state| {
         let item =
             sku.as_ref().map_or(state.item(change.item), |sku| state.item_with_sku_or_barcode(sku));
         let is_note = change.reason == StockReason::Received && is_unique;
-        let may_double = is_note || state.locations().are_several();
-        item.filter(|_| may_double && !prefer::is_minimal(headers)).cloned()
+        let may_need_advice = is_note || may_lower || state.locations().are_several();
+        item.filter(|_| may_need_advice && !prefer::is_minimal(headers)).cloned()
     });
-    let earlier = before.ok().flatten().map(|item| {
+    let before = before.ok().flatten();
+    let view_before = (may_lower && before.is_some()).then(|| api.node.view());
+    let earlier = before.map(|item| {
         let mut booked = change.clone();
         booked.fact.is_unique = is_unique;
         (item, booked)
@@ -162,9 +165,15 @@ async fn book(
     // The change is booked, so a failed read loses only the advice.
     let entry = reply.applied.index;
     if let Ok(after) = api.read(Freshness::AtIndex(entry)).await {
-        let items = ((!reply.applied.replayed).then_some(before), Arc::clone(item));
-        let read =
-            move || doubled::of_one((&after.view, entry), (items.0.as_deref(), &items.1), &change);
+        let (before, item) = ((!reply.applied.replayed).then_some(before), Arc::clone(item));
+        let read = move || {
+            let items = (before.as_deref(), &*item);
+            let mut advice = doubled::of_one((&after.view, entry), items, &change)?;
+            if let Some(before) = view_before {
+                advice.extend(broken_promises::of_one([&before, &after.view], entry, &item)?);
+            }
+            Ok(advice)
+        };
         shown.advice = read_blocking(read).await.unwrap_or_default();
     }
     Ok(versioned_reply((headers, &reply), StatusCode::OK, item.version, || shown))

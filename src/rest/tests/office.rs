@@ -188,14 +188,33 @@ async fn count_names_reservations_that_it_leaves_short() {
     for _ in 0..3 {
         ok(&store, post("/v1/reservations", &of(1, json!({ "pickup_location": "town" })))).await;
     }
-    for (query, units, expected) in
-        [("?dry_run=true", 1, "2 (L), 3 (L)."), ("", 2, ": 3 (L)."), ("", 1, ": 2 (L).")]
-    {
+    for (query, units, expected) in [
+        ("?dry_run=true", 1, "result, reservation 2 lacks 1 of L, reservation 3 lacks 1 of L."),
+        ("", 2, "result, reservation 3 lacks 1 of L."),
+        ("", 1, "result, reservation 2 lacks 1 of L."),
+    ] {
         let count = of(units, json!({ "location": "town", "reference": format!("C-{units}") }));
         let report = ok(&store, post(&format!("/v1/counts{query}"), &count)).await;
         let advice = table(&report["advice"], "code text");
         let named = advice.iter().find(|one| one.starts_with("short_reservations"));
         assert!(named.is_some_and(|text| text.ends_with(expected)), "{advice:?}");
+    }
+}
+
+#[tokio::test]
+async fn change_of_one_item_names_broken_promises() {
+    let loss = json!({ "delta": -3, "reason": "damaged", "happened_at": minutes_ago(1) });
+    for mut change in [json!({ "set": 0, "reason": "count" }), loss] {
+        let store = lamps().await;
+        ok(&store, post("/v1/orders", &of(1, json!({ "pickup_location": "town" })))).await;
+        ok(&store, post("/v1/reservations", &of(2, json!({ "pickup_location": "town" })))).await;
+        change["location"] = json!("town");
+        let item = ok(&store, post("/v1/items/1/stock", &change)).await;
+        let expected = [
+            "short_reservations As a result, reservation 1 lacks 2 of L.",
+            "waiting_orders Waiting for stock as a result: order 1.",
+        ];
+        assert_eq!(table(&item["advice"], "code text"), expected);
     }
 }
 

@@ -21,19 +21,19 @@ impl View {
     }
 
     /// The reservations in the pool and at a location that have lost units of an item since an
-    /// earlier view.
+    /// earlier view, each with all its lost units of that item.
     pub fn reservations_short_since(
         &self,
         before: &Self,
         item: ItemId,
         location: &Arc<str>,
-    ) -> impl Iterator<Item = ReservationId> {
+    ) -> impl Iterator<Item = (ReservationId, u64)> {
         let queues = [Queue::pool(item), Queue::of(item, Some(location))];
         let lost = move |row: &Arc<Reservation>| row.missing_of(item).lost;
         let waiting = queues.into_iter().flat_map(|queue| self.state.holds.waiting_in(queue));
         waiting
             .filter(move |row| lost(row) > before.state.holds.all().get(&row.id).map_or(0, lost))
-            .map(|row| row.id)
+            .map(move |row| (row.id, lost(row)))
     }
 
     /// The newest orders with unshipped units of an item in the pool or at a location, with these

@@ -290,8 +290,20 @@ export async function countNamesShortReservations() {
   await open(page, "/count?location=port");
   await enter(page, "EWER", 0);
   await preview(page);
-  await see(page, ".note.warn", `Reservations that lack units as a result: ${id} (EWER)`);
+  await see(page, ".note.warn", `reservation ${id} lacks 1 of EWER`);
   await press(page, "Remove");
+}
+
+export async function oneItemNamesBrokenPromises() {
+  const flask = await newItem("FLASK", { port: 2 });
+  const promise = { lines: [lineOf(flask, 1)], pickup_location: "port" };
+  const order = await api("POST", "/v1/orders", promise);
+  const { id } = await api("POST", "/v1/reservations", promise);
+  await open(page, `/items/${flask.id}?location=port`);
+  await act(page, "Write off", { Lost: "1" }, `reservation ${id} lacks 1 of FLASK`);
+  await act(page, "Count", { Counted: "0" }, `as a result: order ${order.id}.`);
+  await api("POST", `/v1/orders/${order.id}/cancel`, {});
+  await api("DELETE", `/v1/reservations/${id}`);
 }
 
 export async function minimumsFollowTheirFile() {

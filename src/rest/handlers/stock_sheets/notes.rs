@@ -14,6 +14,7 @@ use pygmy_table::stock::Purpose;
 use super::resolved::Resolved;
 use crate::{
     handlers::{
+        broken_promises,
         doubled::{Change, Doubled, NAMED_ROWS_MAX, listed, name},
         open_orders,
     },
@@ -49,7 +50,9 @@ pub(super) fn add(
     let mut notes = Vec::new();
     let coded = |code, text: Option<String>| text.map(|text| Advice::new(code, text));
     let mut warnings = Vec::from_iter(coded("overdrawn", overdrawn(sheet, results)));
-    warnings.extend(coded("short_reservations", short_reservations(views, results)));
+    let lowered = results.iter().filter(|it| it.line.difference < 0);
+    let shelves = lowered.map(|it| (&*it.item, &it.location));
+    warnings.extend(broken_promises::reservations(views, shelves));
     let mut doubled = Doubled::new(after, request.fact.new_goods);
     let changes = results.iter().map(|Shelved { line, item, location }| Change {
         items: (before.item(item.id).filter(|_| !is_replayed).map(|it| &**it), item),
@@ -123,17 +126,6 @@ fn overdrawn(Resolved { request, location, .. }: &Resolved, results: &[Shelved])
              delivery, or count there."
         ),
     })
-}
-
-/// The note on reservations that have lost units, because their customers may still come.
-fn short_reservations([before, after]: [&View; 2], results: &[Shelved]) -> Option<String> {
-    let lower = results.iter().filter(|it| it.line.difference < 0);
-    let short = lower.flat_map(|Shelved { item, location, .. }| {
-        let ids = after.reservations_short_since(before, item.id, location);
-        ids.map(|id| (id, format!("{id} ({})", name(item).1)))
-    });
-    listed(&short.collect())
-        .map(|names| format!("Reservations that lack units as a result: {names}."))
 }
 
 /// What the expected delivery of a reference lacks, also of the items that the sheet does not have.
