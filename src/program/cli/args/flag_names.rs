@@ -35,12 +35,18 @@ impl FlagNames {
                 &[("replace", "--replace"), ("undo", "--undo"), ("expected", "--expected")]
             }
             Command::Count(_) => &[("part", "--part"), ("finish", "--finish")],
+            Command::Stock(_) => &[
+                ("delta", "--delta"),
+                ("set", "--set"),
+                ("reason", "--reason"),
+                ("undo", "--undo"),
+                ("note", "--note"),
+            ],
             Command::Buy(_)
             | Command::SafetyStock(_)
             | Command::Minimum(_)
             | Command::Reserve(_)
             | Command::Ship(_)
-            | Command::Stock(_)
             | Command::Orders(_)
             | Command::Reservations(_) => &[],
             // The fields of a batch, for example, are in a file of the user.

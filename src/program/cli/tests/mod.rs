@@ -330,7 +330,7 @@ async fn errors_name_next_step() {
 
     let ran = pygmy(&mock.url, &["stock", "5", "--delta", "0"]).await;
     assert_eq!(ran.exit, Exit::Usage);
-    assert_eq!(ran.error, "this is malformed\n  /delta: must not be 0");
+    assert_eq!(ran.error, "this is malformed\n  --delta: must not be 0");
     // The message has the first field already.
     let ran = pygmy(&mock.url, &["delete-item", "5"]).await;
     assert_eq!(ran.error, "this is malformed\n  /topic: is malformed");
