@@ -12,9 +12,10 @@ use crate::{
 
 pub(in crate::cli) async fn order(args: ShowOrder) -> Result<CommandOutput, CommandError> {
     let client = args.reading.remote.client()?;
-    let order = match args.name.parse() {
-        Ok(number) => client.execute(GetOrder::new(number)).await?,
-        Err(_) => named(&client, &args.name).await?,
+    let (order, note) = match args.name.parse() {
+        Ok(number) if args.reading.json => (client.execute(GetOrder::new(number)).await?, None),
+        Ok(number) => numbered(&client, number).await?,
+        Err(_) => (named(&client, &args.name).await?, None),
     };
     if args.reading.json {
         return Ok(CommandOutput::json(&order, Exit::Ok));
@@ -30,7 +31,30 @@ pub(in crate::cli) async fn order(args: ShowOrder) -> Result<CommandOutput, Comm
         let headings = ["parcel", "at", "location", "item", "#quantity"];
         text = format!("{text}\n{}", show::sparse_table(&headings, &[], rows));
     }
-    Ok(CommandOutput::ok(text))
+    Ok(CommandOutput { text, note, exit: Exit::Ok })
+}
+
+/// The order with a number of the store. The user may mean a shop's number, so the note or the
+/// error says if another order has that.
+async fn numbered(
+    client: &Client,
+    number: u64,
+) -> Result<(OrderDetails, Option<String>), CommandError> {
+    let note = async || {
+        let mut filter = OrderFilter::default();
+        filter.shop_number = Some(number.to_string());
+        let mut orders = first_matches(client, &mut filter).await.ok()?.orders;
+        orders.retain(|order| order.id != number);
+        let text = format!("If you mean a shop's number, give one of these: {}.", listed(&orders));
+        (!orders.is_empty()).then_some(text)
+    };
+    match client.execute(GetOrder::new(number)).await.map_err(CommandError::from) {
+        Ok(order) => Ok((order, note().await)),
+        Err(error) if error.exit == Exit::No => Err(note().await.map_or(error, |note| {
+            no(format!("No order has the store's own number {number}. {note}"))
+        })),
+        Err(error) => Err(error),
+    }
 }
 
 fn rows(
@@ -63,8 +87,7 @@ async fn named(client: &Client, name: &str) -> Result<OrderDetails, CommandError
     if found.len() == 1 {
         return Ok(found.remove(0));
     }
-    let each = found.iter().map(|it| format!("{} ({})", it.id, show::cell(it.reference.as_ref())));
-    let text = match Vec::from_iter(each).join(", ") {
+    let text = match listed(&found) {
         none if none.is_empty() && name.starts_with('#') => {
             format!("no order has the number {name} in its shop")
         }
@@ -74,4 +97,10 @@ async fn named(client: &Client, name: &str) -> Result<OrderDetails, CommandError
         all => format!("several orders have this name: {all}; give the number of one"),
     };
     Err(no(text))
+}
+
+/// Such as `5 (web:1050), 9 (till:1050)`.
+fn listed(orders: &[OrderDetails]) -> String {
+    let each = orders.iter().map(|it| format!("{} ({})", it.id, show::cell(it.reference.as_ref())));
+    Vec::from_iter(each).join(", ")
 }

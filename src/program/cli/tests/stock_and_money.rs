@@ -224,6 +224,20 @@ async fn ready_orders_point_to_channel_orders() {
 }
 
 #[tokio::test]
+async fn number_of_store_points_to_shop_order() {
+    let mut sold = order(1, 8);
+    sold["reference"] = json!("web:1050");
+    let list = MockReply::json(200, json!({"orders": [sold], "next_cursor": null}));
+    let missing = MockReply::problem(404, "not_found", None, false);
+    for (own, exit) in [(MockReply::json(200, order(1050, 8)), Exit::Ok), (missing, Exit::No)] {
+        let store = Mock::script(vec![own, list.clone()]).await;
+        let ran = pygmy(&store.url, &["order", "1050"]).await;
+        assert_eq!(ran.exit, exit);
+        assert!(ran.error.contains("one of these: 1 (web:1050)."), "{}", ran.error);
+    }
+}
+
+#[tokio::test]
 async fn output_shows_units_and_refunds() {
     for (line, parts) in [
         ("order 1", &["waiting", "313", "DE-4711", "77.77"][..]),

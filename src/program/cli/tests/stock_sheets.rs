@@ -69,7 +69,7 @@ async fn replacement_counts_each_unit_once() {
 async fn count_shows_largest_differences_and_waiting_orders() {
     let lines = [vec![("booked", 1); 40], vec![("booked", 0), ("booked", -77)]].concat();
     let ran = run("count", FILE, vec![report(&lines)]).await.0;
-    for text in ["41 changed; 77 units missing, 40 found", "-77", "and 11 more", "now wait: #17."] {
+    for text in ["41 changed; 77 units missing, 40 found", "-77", "and 11 more", "now wait: 17."] {
         assert!(ran.out.contains(text), "{text}: {}", ran.out);
     }
     assert!(ran.error.contains("when its file was saved"), "{}", ran.error);
@@ -97,7 +97,7 @@ async fn long_count_is_checked_and_dated_once() {
     for field in ["reference", "saved_at"] {
         assert!(seen[2].body[field].is_string() && seen[2].body[field] == seen[3].body[field]);
     }
-    assert!(ran.out.ends_with("now wait: #17."), "{}", ran.out);
+    assert!(ran.out.ends_with("now wait: 17."), "{}", ran.out);
 }
 
 #[tokio::test]

@@ -208,13 +208,12 @@ pub(super) fn summary(report: &StockReport, job: &Job) -> String {
         let all = || "All items with stock there were counted.".to_owned();
         texts.push(list(&title, report.uncounted.iter(), count).unwrap_or_else(all));
     }
-    let order = |id| format!("#{id}");
     let (waiting, ready) = match report.dry_run {
         true => ("Orders that would wait", "Orders that would be ready"),
         false => ("Orders that now wait", "Orders that are now ready"),
     };
-    texts.extend(list(waiting, report.waiting_orders.iter().map(order), report.waiting_count));
-    texts.extend(list(ready, report.ready_orders.iter().map(order), report.ready_count));
+    texts.extend(list(waiting, report.waiting_orders.iter(), report.waiting_count));
+    texts.extend(list(ready, report.ready_orders.iter(), report.ready_count));
     texts.join("\n")
 }
 
