@@ -117,6 +117,8 @@ pub struct OrderFilter {
     pub sold_from: Option<String>,
     /// Only orders that were sold before this time.
     pub sold_to: Option<String>,
+    /// Only orders that are cancelled as a whole or in all of their units, or only the others.
+    pub cancelled: Option<bool>,
 }
 
 impl OrderFilter {

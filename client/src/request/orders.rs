@@ -59,6 +59,7 @@ requests! {
             shop_number,
             sold_from,
             sold_to,
+            cancelled,
         } = filter;
         Parts::new(Method::GET, &["orders"])
             .query("item", query.item)
@@ -81,6 +82,7 @@ requests! {
             .query("shop_number", shop_number.as_ref())
             .query("sold_from", sold_from.as_ref())
             .query("sold_to", sold_to.as_ref())
+            .query("cancelled", *cancelled)
             .source(source)
     }
 

@@ -382,7 +382,7 @@ pub(in crate::cli) struct Orders {
     /// Only orders with units that wait for stock
     #[arg(long, group = "work")]
     pub(in crate::cli) waiting: bool,
-    /// Add up the unshipped units of all these orders by item
+    /// Add up the unshipped units of all these orders by item, without those that wait for stock
     #[arg(long, requires = "work", conflicts_with_all = ["json", "cursor"])]
     pub(in crate::cli) pick_list: bool,
     /// Only orders that are collected or shipped at this location
@@ -409,6 +409,9 @@ pub(in crate::cli) struct Orders {
     /// Only orders with this label
     #[arg(long)]
     pub(in crate::cli) label: Option<String>,
+    /// Only orders that are cancelled as a whole or in all of their units, also channel orders
+    #[arg(long, conflicts_with_all = ["status", "work"])]
+    pub(in crate::cli) cancelled: bool,
     /// Only orders with this status
     #[arg(long, value_parser = OrderStatus::NAMES)]
     pub(in crate::cli) status: Option<String>,

@@ -15,6 +15,9 @@ use crate::{
     },
 };
 
+const WITHOUT_VOID_ORDERS: &str = "This list leaves out orders that their shops have cancelled. \
+                                   `pygmy orders --cancelled` has them, too.";
+
 pub(in crate::cli) async fn orders(args: Orders) -> Result<CommandOutput, CommandError> {
     let client = args.reading.remote.client()?;
     let (is_json, is_pick_list) = (args.reading.json, args.pick_list);
@@ -26,7 +29,12 @@ pub(in crate::cli) async fn orders(args: Orders) -> Result<CommandOutput, Comman
     if is_json {
         return Ok(CommandOutput::json(&page, Exit::Ok));
     }
-    let notes = [more(page.next_cursor.as_deref()), about_open(&client, &filter).await];
+    let by_status = filter.query.status.as_deref() == Some("cancelled");
+    let notes = [
+        more(page.next_cursor.as_deref()),
+        by_status.then(|| WITHOUT_VOID_ORDERS.to_owned()),
+        about_open(&client, &filter).await,
+    ];
     let note = notes.into_iter().flatten().reduce(|first, second| format!("{first}\n{second}"));
     Ok(CommandOutput { text: show::orders(&page.orders), note, exit: Exit::Ok })
 }
@@ -61,6 +69,7 @@ fn filter_of(args: Orders) -> OrderFilter {
     (filter.unknown_sku, filter.shop_number) = (args.unknown_sku, args.shop_number);
     (filter.sold_from, filter.sold_to) = (args.sold_from, args.sold_to);
     filter.fulfillment_location = args.fulfillment_location;
+    filter.cancelled = args.cancelled.then_some(true);
     filter
 }
 

@@ -199,6 +199,7 @@ async fn filters_reach_their_parameters() {
     for (line, part) in [
         ("orders --to-ship", "fulfillment=to_ship"),
         ("orders --to-collect", "fulfillment=to_collect"),
+        ("orders --cancelled", "cancelled=true"),
         ("order #1050", "shop_number=1050"),
         ("losses --from 2025-01-01 --location town", "losses?from=2025-01-01&location=town"),
         ("orders --waiting --sku RR-1", "sku=RR-1&fulfillment=waiting"),
@@ -218,9 +219,11 @@ async fn filters_reach_their_parameters() {
 }
 
 #[tokio::test]
-async fn ready_orders_point_to_channel_orders() {
+async fn narrow_lists_point_to_channel_orders() {
     let (ran, _) = run("orders --ready").await;
     assert!(ran.error.contains("`pygmy orders --to-ship` has them"), "{}", ran.error);
+    let (ran, _) = run("orders --status cancelled").await;
+    assert!(ran.error.contains("`pygmy orders --cancelled` has them"), "{}", ran.error);
 }
 
 #[tokio::test]
