@@ -91,7 +91,7 @@ pub struct ItemDetails {
     /// Units of expected deliveries that have not arrived. Missing if there are none.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub incoming: u64,
-    /// Only in the reply to a change of stock: `doubled`, if another location may have the units.
+    /// Only in the reply to a change of stock: warnings like `doubled` or `short_reservations`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub advice: Vec<Advice>,
 }

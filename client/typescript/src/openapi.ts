@@ -2309,7 +2309,7 @@ export interface components {
         Item: {
             /** @description `false` if the item is not for sale. Missing otherwise. */
             active?: boolean | null;
-            /** @description Only in the reply to a change of stock: `doubled`, if another location may have the units. */
+            /** @description Only in the reply to a change of stock: warnings like `doubled` or `short_reservations`. */
             advice?: components["schemas"]["Advice"][];
             /**
              * Format: int64

@@ -2565,7 +2565,7 @@ class Item(TypedDict):
     active: NotRequired[bool | None]
     """`false` if the item is not for sale. Missing otherwise."""
     advice: NotRequired[list[Advice]]
-    """Only in the reply to a change of stock: `doubled`, if another location may have the units."""
+    """Only in the reply to a change of stock: warnings like `doubled` or `short_reservations`."""
     available: int
     """Units on hand that can be sold now. Without `locations`, `stock - reserved - committed - withheld`, but at least 0."""
     backorder_limit: NotRequired[int]
