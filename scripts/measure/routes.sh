@@ -18,4 +18,5 @@ fill() {
 
 small=$(fill 1)
 large=$(fill "${REGIONS:-10}")
-exec scripts/measure/routes.py "$program" "$small" "$large"
+scripts/measure/routes.py "$program" "$small" "$large"
+exec python3 -B scripts/measure/office.py "$program" "$large"
