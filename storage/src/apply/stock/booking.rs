@@ -11,7 +11,9 @@ use super::{
 };
 use crate::{
     disk::level::{ADDED_IN_PLACE, EQUAL_BOOKS, FACTS, RECENT_DELIVERIES},
-    model::{Event, Held, Item, ItemId, Queue, RecordedSale, SaleTerms, Spot, StockReason},
+    model::{
+        Event, Held, Item, ItemId, Queue, RecordedSale, SaleTerms, Spot, StockReason, Unshipped,
+    },
     state::State,
 };
 
@@ -199,7 +201,21 @@ impl Books<'_> {
             self.depart_unshipped(rows);
         }
         self.item.admit_backorders();
-        waiting
+        waiting - self.serve_own_sale(waiting)
+    }
+
+    /// If a count has missed the units of a late sale, the pool gains them back, and the same sale
+    /// may wait for units. Its order is in no queue yet, so it gets its share here, after the older
+    /// orders. Returns that share, which leaves without a shipment like the other units.
+    fn serve_own_sale(&mut self, waiting: u64) -> u64 {
+        if waiting == 0 || self.item.shelves.as_ref().is_none_or(|all| all.gained <= 0) {
+            return 0;
+        }
+        self.settle_bound();
+        self.settle_pool();
+        let served = waiting.saturating_sub(self.item.owed);
+        self.item.close(Unshipped { allocated: 0, waiting: served });
+        served
     }
 
     /// Sells further units to an order. Its record lacks these units, so they get a ledger row.

@@ -11,7 +11,6 @@ use crate::state_machine::{
     Machine, batch, channel_orders,
     lamps::NOW_MS,
     locations::{receipt, sheet},
-    order,
     pickups::{patch_place, put_aside, with},
     plain_order, reserve,
 };
@@ -165,7 +164,11 @@ fn fact(line: &Line, clock: &mut Clock) -> Option<Command> {
 
 fn order_command(line: &Line, m: &Machine, clock: &mut Clock) -> Option<Command> {
     Some(match line {
-        Line::Order { units } => order(&[(LAMP, *units)]),
+        Line::Order { units, time } => Command::PlaceOrder(PlaceOrder {
+            recorded: time.map(|_| RecordedSale::Promised),
+            happened_ms: clock.date(*time, None),
+            ..plain_order(&[(LAMP, *units)])
+        }),
         Line::Collect { units, at, time, day } => Command::PlaceOrder(PlaceOrder {
             pickup_location: Some(at.clone()),
             recorded: time.map(|_| RecordedSale::Promised),

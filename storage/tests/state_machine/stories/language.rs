@@ -132,8 +132,11 @@ pub(super) enum Line {
         #[arg(key)]
         at: Option<String>,
     },
+    /// An order from the pool. With a time, it was promised earlier.
     Order {
         units: u64,
+        #[arg(key)]
+        time: Option<Time>,
     },
     /// An order that is to be collected. With a time, it was promised earlier.
     Collect {
