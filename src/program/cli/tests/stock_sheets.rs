@@ -12,6 +12,10 @@ static ITEMS: AtomicU64 = AtomicU64::new(0);
 
 /// A report with a line for each status and difference. The SKUs are S0, S1 and so on.
 fn report(lines: &[(&str, i64)]) -> MockReply {
+    MockReply::json(200, report_body(lines))
+}
+
+fn report_body(lines: &[(&str, i64)]) -> StockReport {
     let mut report = StockReport::default();
     for (at, (status, difference)) in lines.iter().enumerate() {
         let mut line = StockReportLine::default();
@@ -20,6 +24,13 @@ fn report(lines: &[(&str, i64)]) -> MockReply {
         report.lines.push(line);
     }
     (report.waiting_count, report.waiting_orders) = (1, vec![17]);
+    report
+}
+
+/// The report of a count that has seen one unit on each shelf.
+fn counted_one(lines: &[(&str, i64)]) -> MockReply {
+    let mut report = report_body(lines);
+    report.lines.iter_mut().for_each(|line| line.quantity = 1);
     MockReply::json(200, report)
 }
 
@@ -68,11 +79,17 @@ async fn replacement_counts_each_unit_once() {
 #[tokio::test]
 async fn count_shows_largest_differences_and_waiting_orders() {
     let lines = [vec![("booked", 1); 40], vec![("booked", 0), ("booked", -77)]].concat();
-    let ran = run("count", FILE, vec![report(&lines)]).await.0;
-    for text in ["41 changed; 77 units missing, 40 found", "-77", "and 11 more", "now wait: 17."] {
+    let ran = run("count", FILE, vec![counted_one(&lines)]).await.0;
+    for text in ["41 changed; 77 units missing, 40 found.", "-77", "and 11 more", "now wait: 17."] {
         assert!(ran.out.contains(text), "{text}: {}", ran.out);
     }
     assert!(ran.error.contains("when its file was saved"), "{}", ran.error);
+}
+
+#[tokio::test]
+async fn count_finds_no_units_below_zero() {
+    let ran = run("count", FILE, vec![counted_one(&[("booked", 3)])]).await.0;
+    assert!(ran.out.contains("1 found, and the books had been 2 units below zero."), "{}", ran.out);
 }
 
 #[tokio::test]

@@ -144,9 +144,18 @@ fn headline(report: &StockReport, Job { purpose, terms, .. }: &Job) -> String {
             )
         }
         Purpose::Count => {
+            // A count that raises a shelf from -2 to 0 has found nothing.
+            let below_zero: i128 = changed()
+                .map(|line| (i128::from(line.difference) - i128::from(line.quantity)).max(0))
+                .sum();
+            let settled = (below_zero > 0).then(|| {
+                format!(", and the books had been {} below zero", number_of(below_zero, "unit"))
+            });
             format!(
-                "{items} counted{at}, {} changed; {missing} missing, {added} found",
-                changed().count()
+                "{items} counted{at}, {} changed; {missing} missing, {} found{}",
+                changed().count(),
+                added - below_zero,
+                show::cell(settled)
             )
         }
         _ if terms.expected && terms.undo => format!("{reference} expects nothing more"),
