@@ -88,7 +88,7 @@ pub(in crate::cli) async fn verify(args: Verify) -> Result<CommandOutput, Comman
     if args.reading.json {
         return Ok(CommandOutput::json(&report, exit));
     }
-    Ok(CommandOutput { text: format_report(&report), note: None, exit })
+    Ok(CommandOutput { text: format_report(&report), note: uncompared(&report), exit })
 }
 
 async fn ask(
@@ -218,6 +218,18 @@ fn format_report(report: &Report) -> String {
     format!("{table}\n{verdict}")
 }
 
+/// While the store sells, the members share only an earlier index.
+fn uncompared(report: &Report) -> Option<String> {
+    let verified = report.members.iter().filter_map(|member| member.verification.as_ref());
+    let later = verified.map(|found| found.index).min()? - report.compared_at?;
+    (later > 0).then(|| {
+        format!(
+            "Writes went on, so the {later} later entries are checked on each member, but not \
+             compared. The members compare these by themselves, and warn if they differ."
+        )
+    })
+}
+
 fn short(hash: &str) -> &str {
     hash.get(..HASH_DIGITS).unwrap_or(hash)
 }
@@ -259,6 +271,15 @@ mod tests {
         assert!(
             format_report(&report).ends_with("All 3 replicas are sound and equal at index 20.")
         );
+    }
+
+    #[test]
+    fn entries_after_common_index_are_named() {
+        let ring = [(0, "x0")];
+        let selling = compare(vec![member("a", 248, "x", &ring), member("b", 249, "y", &ring)]);
+        assert!(uncompared(&selling).unwrap().contains("the 248 later entries"));
+        let idle = compare(vec![member("a", 248, "x", &ring), member("b", 248, "x", &ring)]);
+        assert_eq!(uncompared(&idle), None);
     }
 
     #[test]
