@@ -197,6 +197,14 @@ async fn sales_have_unpriced_units_apart() {
 }
 
 #[tokio::test]
+async fn spreadsheet_has_no_amounts_for_unpriced_sales() {
+    let store = lamps().await;
+    ok(&store, sale(1, "L", 1)).await;
+    let sheet = store.get("/v1/export?what=sales&for=spreadsheet").await.text().to_owned();
+    assert!(sheet.contains(",1,0,,,,,") && !sheet.contains("0.00"), "{sheet}");
+}
+
+#[tokio::test]
 async fn catalog_token_follows_items_without_authors() {
     let store = lamps().await;
     let shop = token(&store, "hidden", "channel", Some("hidden")).await;

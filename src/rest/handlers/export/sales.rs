@@ -33,6 +33,7 @@ const UNPRICED: [&str; 2] = ["unpriced_sold", "unpriced_returned"];
 pub(super) struct Sales {
     groups: std::vec::IntoIter<SalesGroup>,
     has_unpriced: bool,
+    is_for_spreadsheet: bool,
     /// Whether the location is the first column, where a reader sees it. Programs find it after
     /// the other columns.
     is_location_first: bool,
@@ -42,7 +43,7 @@ impl Sales {
     pub(super) fn new(groups: Vec<SalesGroup>, is_for_spreadsheet: bool) -> Self {
         let has_unpriced = groups.iter().any(|group| group.sums.unpriced != [0; 2]);
         let is_location_first = is_for_spreadsheet && groups.iter().any(|it| it.location.is_some());
-        Self { has_unpriced, is_location_first, groups: groups.into_iter() }
+        Self { has_unpriced, is_for_spreadsheet, is_location_first, groups: groups.into_iter() }
     }
 
     /// The location as the first cell of a row, or as the one after the usual cells.
@@ -67,10 +68,15 @@ impl Source for Sales {
                 continue;
             }
             let (first, later) = self.placed(view, row.location);
+            let amounts = [row.sales_cents, row.refunds_cents, row.amount_cents, row.tax_cents];
+            // A reader would take 0.00 for goods that were given away.
+            let is_unpriced = amounts == [0; 4]
+                && [row.unpriced_sold, row.unpriced_returned] == [row.sold, row.returned];
+            let shows_amounts = !(self.is_for_spreadsheet && is_unpriced);
             out.row(&(
                 first,
                 (row.date, row.channel, row.item, row.sku, row.title, row.sold, row.returned),
-                [row.sales_cents, row.refunds_cents, row.amount_cents, row.tax_cents],
+                amounts.map(|cents| shows_amounts.then_some(cents)),
                 (row.currency, row.currency_decimals.unwrap_or(Currency::DECIMALS_DEFAULT)),
                 (row.available, row.reorder_point),
                 later,
