@@ -31,7 +31,7 @@ HEADER_BYTES_MAX = 16 * 1024
 # The lists whose `since` is a cursor.
 SHOP_LISTS = ("/v1/stock", "/v1/channel-orders")
 # The routes that take either JSON or a file.
-SHEETS = ("/v1/deliveries", "/v1/counts", "/v1/transfers", "/v1/safety-stocks")
+SHEETS = ("/v1/deliveries", "/v1/counts", "/v1/transfers", "/v1/safety-stocks", "/v1/minimums")
 
 
 @schemathesis.hook
