@@ -71,6 +71,16 @@ fn help_and_version_go_to_stdout() {
 }
 
 #[test]
+fn help_shows_rare_commands_on_request() {
+    let [daily, all] = [&["help"][..], &["help", "--all"]].map(|line| pygmy(line, ""));
+    assert!(daily.status.success() && all.status.success(), "{daily:?} {all:?}");
+    let (daily, all) = (text(&daily.stdout), text(&all.stdout));
+    assert!(daily.contains("\n  receive ") && daily.contains("pygmy help --all"), "{daily}");
+    assert!(!daily.contains("\n  unship "), "{daily}");
+    assert!(all.contains("\n  receive ") && all.contains("\n  unship "), "{all}");
+}
+
+#[test]
 fn shop_reads_pipe_until_its_end() {
     let output = pygmy(&["shop", "--timeout", "1"], "2\n5\nb\n");
     assert_eq!(output.status.code(), Some(0), "{output:?}");

@@ -1,4 +1,5 @@
-//! Names the command that a user means by a noun and a verb, as in `pygmy order list`.
+//! Helps a user to find a command: lists all of them, or names the one that is meant by a noun and
+//! a verb, as in `pygmy order list`.
 
 use std::ffi::OsString;
 
@@ -7,7 +8,7 @@ use clap::{
     error::{ContextKind, ContextValue},
 };
 
-use super::Cli;
+use super::{Cli, overview};
 
 /// Each noun, with its commands for the rows of [`VERBS`].
 const NOUNS: [(&str, [&str; 5]); 4] = [
@@ -32,8 +33,12 @@ impl Cli {
 }
 
 fn parse(line: &[OsString]) -> Result<Cli, clap::Error> {
+    let word = |at: usize| line.get(at)?.to_str();
+    // clap's own subcommand `help` takes no flags.
+    if let (Some("help" | "--help" | "-h"), Some("--all"), None) = (word(1), word(2), word(3)) {
+        Cli::command().help_template(overview::all()).try_get_matches_from(["pygmy", "--help"])?;
+    }
     Cli::try_parse_from(line).map_err(|mut error| {
-        let word = |at: usize| line.get(at)?.to_str();
         if let (Some(first), Some(second)) = (word(1), word(2))
             && let Some(name) = meant(first, second).or_else(|| meant(second, first))
         {

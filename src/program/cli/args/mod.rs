@@ -71,7 +71,7 @@ Exit codes:
   3  the store is unreachable or cannot reply now; nothing was changed
   4  the outcome of a write is unknown; the message says how to find out
 
-Start: pygmy up --demo";
+To try Pygmy with an invented business: pygmy up --demo";
 
 /// Parses a duration of at most a day; a longer one is probably a typing error.
 fn seconds() -> RangedU64ValueParser {
@@ -88,7 +88,7 @@ fn parse_duration(text: &str, seconds: RangeInclusive<u64>) -> Option<Duration> 
 /// Pygmy: one replicated catalog, stock and order store for your web shops, tills and marketplaces.
 #[derive(Debug, Parser)]
 #[command(name = "pygmy", version, after_help = EXIT_CODES, max_term_width = 100)]
-#[command(help_template = overview::template())]
+#[command(help_template = overview::daily())]
 pub struct Cli {
     #[command(subcommand)]
     pub(super) command: Command,
@@ -193,7 +193,7 @@ Exits with 1 if one of them does not exist.")]
     #[command(after_help = "Example:
   pygmy topics")]
     Topics(Reading),
-    /// List orders
+    /// List the orders of all channels, or those that are open
     #[command(after_help = "Examples:
   pygmy orders --limit 20 --json
   pygmy orders --open --channel web
@@ -363,7 +363,7 @@ store restarts. Exits with 3 when it is unreachable or leaderless for longer tha
     /// Change the stock of an item
     #[command(after_help = "Examples:
   pygmy stock 5 --delta 20
-  pygmy stock sku:RR-1 --delta -1 --reason damaged
+  pygmy stock sku:RR-1 --delta -1 --reason damaged --location town
   pygmy stock 5 --set 50 --reason count --reference inventory-7")]
     Stock(Stock),
     /// Add the units of a delivery to the stock, from a file
@@ -441,7 +441,7 @@ Exits with 1 if the item does not exist, or if units of it are reserved.")]
     Policy(Policy),
     /// Start or end maintenance: the cluster refuses writes and still answers reads
     Maintenance(Maintenance),
-    /// Show or change the members, or finish an upgrade
+    /// Set a cluster up, show its status, change its members and settings, or upgrade it
     Cluster(Cluster),
     /// Remove erased data from the files of all members
     #[command(after_help = "Examples:
