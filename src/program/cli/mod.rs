@@ -264,6 +264,7 @@ async fn execute(command: Command) -> Result<CommandOutput, CommandError> {
 }
 
 async fn dispatch(mut command: Command) -> Result<CommandOutput, CommandError> {
+    prepare::local_time::resolve_days(&mut command).await?;
     prepare::local_time::check_dates(&command).await?;
     prepare::local_time::resolve_flag(&mut command).await?;
     match command {

@@ -57,6 +57,7 @@ pub(super) use self::{
     target::{Given, Remote, Target, URL_DEFAULT},
     tls::{CaFile, CertsCommand, InitCerts, IssueCert, MemberScheme},
     tokens::{Admin, Token, TokenCommand, TokenSource},
+    values::DAYS_AGO,
 };
 use crate::client::is_key;
 
@@ -247,6 +248,7 @@ Refunds are negative. Rows are only added, so the sums of a past day never chang
     Journal(Journal),
     /// Show the sold units and their money by item, channel, location or day
     #[command(after_help = "Examples:
+  pygmy sales --from today
   pygmy sales --from 2025-01-20 --to 2025-01-27
   pygmy sales --by channel,day --time-zone Europe/Berlin
 Each sale and refund counts at the time at which it has happened. The totals include all pages.

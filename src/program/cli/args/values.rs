@@ -38,8 +38,15 @@ pub(super) fn parse_encoding(name: &str) -> Result<&'static Encoding, String> {
     pygmy_table::encoding(name).ok_or_else(|| "write it like windows-1252 or macintosh".into())
 }
 
-/// Like [`parse_time`]. A date stays one, because its first moment depends on the time zone.
+/// The names of days, each at the number of days by which it is before today.
+pub(in crate::cli) const DAYS_AGO: [&str; 2] = ["today", "yesterday"];
+
+/// Like [`parse_time`]. A date stays one, because its first moment depends on the time zone. So
+/// do the names of days.
 pub(super) fn parse_local_time(text: &str) -> Result<String, String> {
+    if DAYS_AGO.contains(&text) {
+        return Ok(text.into());
+    }
     parse_time(text).map(|time| if text.len() == "2025-01-31".len() { text.into() } else { time })
 }
 

@@ -8,7 +8,7 @@ use jiff::{
 use crate::{
     cli::{
         CommandError,
-        args::{Command, Journal, Sales},
+        args::{Command, DAYS_AGO, Journal, Sales},
     },
     client::{Client, request::GetTimeZone},
     server::time_zone::zone_of_machine,
@@ -31,6 +31,39 @@ pub(in crate::cli) async fn zone(client: &Client) -> Result<Option<TimeZone>, Co
             "this program does not know the store's time zone {name}; upgrade it"
         ))
     })
+}
+
+/// Replaces `today` and `yesterday` in the bounds of a period by their dates.
+pub(in crate::cli) async fn resolve_days(command: &mut Command) -> Result<(), CommandError> {
+    let (bounds, named_zone, remote) = match command {
+        Command::Export(args) => {
+            (vec![&mut args.from, &mut args.to], &args.time_zone, &args.remote)
+        }
+        Command::Losses(args) => {
+            (vec![&mut args.from, &mut args.to], &args.time_zone, &args.reading.remote)
+        }
+        Command::Orders(args) => (
+            vec![&mut args.from, &mut args.to, &mut args.sold_from, &mut args.sold_to],
+            &args.time_zone,
+            &args.reading.remote,
+        ),
+        Command::Journal(Journal { rows, reading, .. })
+        | Command::Sales(Sales { rows, reading, .. }) => {
+            (vec![&mut rows.from, &mut rows.to], &rows.time_zone, &reading.remote)
+        }
+        _ => return Ok(()),
+    };
+    for bound in bounds.into_iter().flatten() {
+        let Some((days, _)) = (0..).zip(DAYS_AGO).find(|(_, name)| name == bound) else { continue };
+        // The store refuses an unknown zone, and takes UTC if it has none.
+        let zone = match named_zone {
+            Some(name) => TimeZone::get(name).ok(),
+            None => zone(&remote.client()?).await?,
+        };
+        let today = zone.unwrap_or(TimeZone::UTC).to_datetime(jiff::Timestamp::now()).date();
+        *bound = today.saturating_sub(jiff::Span::new().days::<i64>(days)).to_string();
+    }
+    Ok(())
 }
 
 /// Refuses a report of the books by dates if their zone is not named, because the user may then

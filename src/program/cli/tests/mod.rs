@@ -124,7 +124,7 @@ fn invalid_arguments_are_refused() {
         &["items", "--limit", "1001"],
         &["orders", "--item", "five"],
         &["orders", "--status", "lost"],
-        &["orders", "--from", "yesterday"],
+        &["orders", "--from", "monday"],
         &["orders", "--to", "2025-01"],
         &["orders", "--to", "2025-02-30"],
         &["ledger"],
