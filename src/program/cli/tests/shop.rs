@@ -144,7 +144,9 @@ async fn writing_commands_send_their_arguments() {
     ];
     assert_eq!(pygmy(url, &put).await.exit, Exit::Ok);
     assert_eq!(
-        pygmy(url, &["stock", "8", "--delta", "-3", "--reason", "damaged"]).await.exit,
+        pygmy(url, &["stock", "8", "--delta", "-3", "--reason", "damaged", "--location", "main"])
+            .await
+            .exit,
         Exit::Ok
     );
     let seen = mock.seen();
@@ -155,7 +157,7 @@ async fn writing_commands_send_their_arguments() {
     );
     assert_eq!(seen[2].headers["if-match"], "\"97\"");
     assert_eq!(seen[2].body, json!({"title": "T", "topic": "Misc", "price_cents": 1250}));
-    assert_eq!(seen[3].body, json!({"delta": -3, "reason": "damaged"}));
+    assert_eq!(seen[3].body, json!({"delta": -3, "reason": "damaged", "location": "main"}));
 }
 
 #[tokio::test]
