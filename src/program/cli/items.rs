@@ -48,8 +48,16 @@ pub(super) async fn items(args: Items) -> Result<CommandOutput, CommandError> {
         return Ok(CommandOutput::json(&page, Exit::Ok));
     }
     let note = more(page.next_cursor.as_deref()).or_else(|| {
-        let advice = "This list has only items with a reorder point. To set one, import a column \
-                      `Reorder at`, or run: pygmy patch-item ITEM --reorder-point UNITS";
+        let advice = match filter.location {
+            Some(_) => {
+                "No item is below its minimum there. With several locations, each goes by its own \
+                 minimums, which `pygmy minimum` sets."
+            }
+            None => {
+                "No item is at or below its reorder point. To set one, import a column \
+                 `Reorder at`, or run: pygmy patch-item ITEM --reorder-point UNITS"
+            }
+        };
         (args.reorder && page.items.is_empty()).then(|| advice.to_owned())
     });
     if args.shared_codes {

@@ -34,9 +34,9 @@ pub(super) fn mapped_twice(first: &TableColumn, other: &TableColumn, field: Fiel
 
 fn count_of_location(column: &TableColumn) -> String {
     format!(
-        "If each location has a column, import that of main. A count of the file then books all \
-         that have the name of a location. For any other: pygmy count FILE --location NAME --map \
-         {}.",
+        "If each location has a column, import the column of main. Then `pygmy count FILE` sets \
+         the stock of each location that a column is named after. If a column has another name, \
+         run: pygmy count FILE --location NAME --map {}.",
         column.map_to("quantity")
     )
 }

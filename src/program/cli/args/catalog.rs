@@ -71,7 +71,7 @@ pub(in crate::cli) struct Items {
     /// Only items with fewer available units
     #[arg(long, value_name = "UNITS", value_parser = value_parser!(u64).range(1..=AMOUNT_MAX))]
     pub(in crate::cli) available_below: Option<u64>,
-    /// Only items at or below their reorder point
+    /// Only items at or below their reorder point; with --location, below its minimum
     #[arg(long)]
     pub(in crate::cli) reorder: bool,
     /// Only items with a shelf below zero or with withheld units
@@ -80,8 +80,8 @@ pub(in crate::cli) struct Items {
     /// Only items with a SKU or a code that another item has, too
     #[arg(long)]
     pub(in crate::cli) shared_codes: bool,
-    /// Only items with units or a safety stock at this location. With --in-stock, --sold-out,
-    /// --available-below or --reorder, these judge the units that are available there
+    /// Only items with units or a safety stock at this location. With --in-stock, --sold-out
+    /// or --available-below, these judge the units that are available there
     #[arg(long, value_name = "NAME")]
     pub(in crate::cli) location: Option<String>,
     /// Only items that are sold out or low at --location, and that this location can send

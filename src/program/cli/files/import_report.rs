@@ -122,7 +122,7 @@ pub(super) fn notes(report: &ImportReport) -> Option<String> {
     }
     if report.repeated > 0 {
         notes.push(format!(
-            "{} rows are for items that the file has already ({}).",
+            "Rows for an item that an earlier row has: {} ({}).",
             report.repeated,
             report.repeated_items.join(", ")
         ));

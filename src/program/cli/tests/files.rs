@@ -49,7 +49,7 @@ async fn import_sends_length_and_shows_report() {
         "Source: table\n  id from Nr\n  no column for stock, sku\n",
         "Only the sheet A was read.",
         "The stock of 2 items differs",
-        "already (7)",
+        "row has: 1 (7)",
     ] {
         assert!(ran.error.contains(words), "{words}: {}", ran.error);
     }

@@ -119,13 +119,12 @@ pub(in crate::cli) fn items(items: &[ItemDetails], location: Option<&str>, decim
 
 /// A table of items with all their fields.
 pub(in crate::cli) fn whole_items(items: &[ItemDetails], decimals: u8) -> String {
-    let has_committed = items.iter().any(|item| item.committed > Some(0));
     let always: &[Column<'_, ItemDetails>] = &[
         ("#item", &|item| item.id.to_string()),
         ("title", &|item| item.title.clone()),
         ("topic", &|item| item.topic.clone()),
         ("#price", &|item| amount::format(item.price_cents, decimals)),
-        (if has_committed { "#on hand" } else { "#stock" }, &|item| item.stock.to_string()),
+        ("#on hand", &|item| item.stock.to_string()),
         ("#reserved", &|item| item.reserved.to_string()),
         ("#available", &|item| item.available.to_string()),
         ("#version", &|item| item.version.to_string()),

@@ -107,6 +107,10 @@ impl Outcome {
         let mut lines = self.summary(job, &report);
         lines.push(match printable(&tokens.collect::<Vec<_>>().join(", ")) {
             none if none.is_empty() => "Valid tokens: none.".to_owned(),
+            all if self.archive.is_none() => format!(
+                "Valid tokens: {all}. Tokens that were created later are missing. Revoke those \
+                 again that you have revoked since the backup."
+            ),
             all => format!("Valid tokens: {all}. Tokens that were created later are missing."),
         });
         lines.extend(self.settings(job));
