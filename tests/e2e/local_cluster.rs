@@ -9,7 +9,7 @@ use std::{
 use pygmy_harness::{
     cluster::{Cluster, Spec},
     ports::free_port,
-    process::{Process, pygmy_ok, successful},
+    process::{Process, pygmy, pygmy_ok, successful},
     single::Single,
     until,
 };
@@ -212,6 +212,9 @@ async fn demo_is_booked_once_and_offers_one_lamp() {
     assert_eq!(rows("/v1/deliveries?open=true", "papers").await.len(), 1);
     assert_eq!(rows("/v1/channels", "channels").await.len(), 3);
     assert!(rows("/v1/sales?by=day", "rows").await.len() >= 14);
+    let (url, token) = (local.0.facade(""), local.0.directory().join("web.token"));
+    let as_web = ["items", "--url", &url, "--token-file", token.to_str().unwrap()];
+    pygmy_ok(&as_web).await;
 
     pygmy_ok(&[
         "receive",
@@ -227,8 +230,34 @@ async fn demo_is_booked_once_and_offers_one_lamp() {
     let items = rows("/v1/items", "items").await;
     local.ok(&["down"], "stopping node3");
     local.ok(&["status"], "up --demo");
-    assert!(!local.ok(&["up", "--demo"], "One brass lamp").contains("booking"));
+    fs::remove_file(&token).unwrap();
+    assert!(!local.ok(&["up", "--demo"], "web.token").contains("booking"));
     assert_eq!(rows("/v1/items", "items").await, items);
+    pygmy_ok(&as_web).await;
+    pygmy_ok(&["buy", "sku:LAMP-BRASS", "--url", &url]).await;
+    assert!(!local.ok(&["up", "--demo"], "/ui/").contains("brass lamp"));
+}
+
+#[tokio::test]
+async fn office_writes_off_and_reads_todays_losses() {
+    let local = Local::new();
+    local.ok(&["up", "--demo"], "sales of two weeks");
+    let url = local.0.facade("");
+    let printed = async |line: &str| {
+        let output = pygmy(&Vec::from_iter(line.split(' ').chain(["--url", &url]))).await;
+        String::from_utf8([output.stdout, output.stderr].concat()).unwrap()
+    };
+    let loss = "stock sku:MUG-BLUE --delta -2 --reason damaged";
+    for (line, words) in [
+        (loss, "nothing was changed; add --location"),
+        (&format!("{loss} --location town"), "MUG-BLUE"),
+        ("losses --from yesterday --time-zone UTC --json", r#""location":"town","write_offs":1"#),
+        ("losses --to yesterday --time-zone UTC --json", r#""rows":[]"#),
+        ("items --reorder --location town", "pygmy minimum"),
+    ] {
+        let text = printed(line).await;
+        assert!(text.contains(words), "{line}: {text}");
+    }
 }
 
 #[test]

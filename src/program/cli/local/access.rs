@@ -4,6 +4,7 @@ use std::{
     fs::{self, File},
     io::Write,
     os::unix::fs::OpenOptionsExt,
+    path::Path,
     time::{Duration, Instant},
 };
 
@@ -67,11 +68,15 @@ async fn create_token(facade: &Process, node: &Process) -> Result<(), CommandErr
     }
     let token = CreateToken::new(TOKEN_NAME, vec![Scope::Read]);
     let created = admin.execute(IssueToken::new(&token)).await?;
-    let path = facade.facade_token();
-    let written = fs::create_dir_all(facade.directory()).and_then(|()| {
+    save_token(&facade.facade_token(), &created.secret)
+}
+
+/// Writes a file that only its owner can read.
+pub(super) fn save_token(path: &Path, secret: &str) -> Result<(), CommandError> {
+    let written = path.parent().map_or(Ok(()), fs::create_dir_all).and_then(|()| {
         let mut file =
-            File::options().write(true).create(true).truncate(true).mode(0o600).open(&path)?;
-        writeln!(file, "{}", created.secret)
+            File::options().write(true).create(true).truncate(true).mode(0o600).open(path)?;
+        writeln!(file, "{secret}")
     });
-    Ok(written.map_err(|error| cannot("write", &path, &error))?)
+    Ok(written.map_err(|error| cannot("write", path, &error))?)
 }

@@ -3,13 +3,17 @@
 //! All of it is booked through the ordinary routes. Each step can be repeated, so a second call
 //! completes one that was interrupted.
 
-use std::{collections::BTreeMap, path::Path};
+use std::{collections::BTreeMap, path::PathBuf};
 
 use jiff::{SignedDuration, Timestamp};
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
-use super::say;
+use super::{
+    access::save_token,
+    profile::{DEMO_ITEMS, Directory},
+    say,
+};
 use crate::{
     cli::{CommandError, args::FileForm, files::load, no},
     client::{
@@ -99,7 +103,27 @@ fn body<T: DeserializeOwned>(json: Value) -> Result<T, CommandError> {
     serde_json::from_value(json).map_err(|error| no(format!("cannot book the demo: {error}")))
 }
 
-pub(super) async fn book(store: &Client, url: &str, items: &Path) -> Result<(), CommandError> {
+/// Books the business once, and leaves the token of each system in a file.
+pub(super) async fn provide(
+    store: &Client,
+    url: &str,
+    directory: &Directory,
+) -> Result<(), CommandError> {
+    if !directory.is_demo_booked() {
+        book(store, url, directory).await?;
+        directory.note_demo_booked()?;
+    } else if SYSTEMS.iter().any(|system| !token_file(directory, system.channel).exists()) {
+        connect_systems(store, url, directory).await?;
+    }
+    Ok(())
+}
+
+fn token_file(directory: &Directory, channel: &str) -> PathBuf {
+    directory.0.join(format!("{channel}.token"))
+}
+
+async fn book(store: &Client, url: &str, directory: &Directory) -> Result<(), CommandError> {
+    let items = &directory.provide(DEMO_ITEMS)?;
     say("booking a depot, two branches and their goods");
     store.execute(SetCurrency::new(&body(json!({"currency": "EUR"}))?)).await?;
     for (name, title) in LOCATIONS {
@@ -116,7 +140,7 @@ pub(super) async fn book(store: &Client, url: &str, items: &Path) -> Result<(), 
     let sales = sales();
     stock_shelves(store, &sales, ago).await?;
     say(format!("booking {} sales of two weeks", sales.len()));
-    report_sales(&connect_systems(store, url).await?, &sales, ago).await?;
+    report_sales(&connect_systems(store, url, directory).await?, &sales, ago).await?;
     let lines = [("CANDLE-FIG", 48), (LAST, 6)];
     let lines = lines.map(|(sku, quantity)| json!({"sku": sku, "quantity": quantity}));
     let order = body(json!({"reference": EXPECTED, "expected": true, "lines": lines}))?;
@@ -157,7 +181,11 @@ async fn stock_shelves(
 }
 
 /// A client for each system, with a token of its own.
-async fn connect_systems(store: &Client, url: &str) -> Result<Vec<Client>, CommandError> {
+async fn connect_systems(
+    store: &Client,
+    url: &str,
+    directory: &Directory,
+) -> Result<Vec<Client>, CommandError> {
     let (earlier, mut clients) = (store.execute(ListTokens::new()).await?.tokens, Vec::new());
     for System { channel, location, .. } in SYSTEMS {
         if earlier.iter().any(|token| token.name == channel) {
@@ -168,6 +196,7 @@ async fn connect_systems(store: &Client, url: &str) -> Result<Vec<Client>, Comma
             "name": channel, "scopes": ["channel"], "channel": channel, "location": location,
         });
         let secret = store.execute(IssueToken::new(&body(token)?)).await?.secret;
+        save_token(&token_file(directory, channel), &secret)?;
         clients.push(Client::new(url)?.with_token(Bearer::new(&secret)));
     }
     Ok(clients)
@@ -198,23 +227,30 @@ async fn report_sales(
     Ok(())
 }
 
-/// What to try, with the commands that kill the leader, show the nodes and stop them.
-pub(super) fn suggestions(url: &str, kill: &str, status: &str, down: &str) -> String {
-    let hold = |reference: &str| {
+/// Whether nothing has been sold or held of the last lamp.
+pub(super) async fn has_last_lamp(store: &Client) -> bool {
+    let found = store.execute(GetItems::with_skus([LAST])).await;
+    found.is_ok_and(|page| page.items.first().is_some_and(|lamp| lamp.available == 1))
+}
+
+/// What to try with the last lamp, with the command that kills the leader.
+pub(super) fn suggestions(url: &str, directory: &Directory, kill: &str) -> String {
+    let hold = |channel: &str| {
         format!(
-            "  curl -X PUT {url}/v1/channel-orders/{reference}/hold \\\n    \
+            "  curl -X PUT {url}/v1/channel-orders/{channel}:2001/hold \\\n    \
+             -H \"Authorization: Bearer $(cat '{}')\" \\\n    \
              -H 'Content-Type: application/json' \\\n    \
              -d '{{\"created_at\": \"2027-01-04T09:12:44Z\", \
-             \"lines\": [{{\"sku\": \"{LAST}\", \"quantity\": 1}}]}}'"
+             \"lines\": [{{\"sku\": \"{LAST}\", \"quantity\": 1}}]}}'",
+            token_file(directory, channel).display()
         )
     };
     format!(
-        "Open {url}/ui/ in a browser. A till has sold a mistyped SKU, which you can mend there.\n\n\
+        "A till has sold a mistyped SKU, which you can mend there.\n\n\
          One brass lamp is left. The web shop holds it for a customer who is paying:\n{}\n\
          Kill the leader:\n  {kill}\n\
-         The store still answers, and refuses that lamp to the till:\n{}\n\n\
-         {status} shows the nodes, and {down} stops them.",
-        hold("web:2001"),
-        hold("till-town:2001"),
+         The store still answers, and refuses that lamp to the till:\n{}\n",
+        hold("web"),
+        hold("till-town"),
     )
 }

@@ -20,7 +20,7 @@ use rustix::process::Signal;
 
 use self::{
     process::{POLL_INTERVAL, Process, STOP_TIMEOUT},
-    profile::{DEMO_ITEMS, Directory, SAMPLE_ITEMS},
+    profile::{Directory, SAMPLE_ITEMS},
 };
 use super::{
     CommandError, CommandOutput,
@@ -167,11 +167,7 @@ pub(super) async fn up(args: Up) -> Result<CommandOutput, CommandError> {
     }
     match catalog {
         Some(catalog) => say(load::store(catalog, &store, false).await?.text),
-        None if args.demo && directory.is_demo_booked() => {}
-        None if args.demo => {
-            demo::book(&store, &url, &directory.provide(DEMO_ITEMS)?).await?;
-            directory.note_demo_booked()?;
-        }
+        None if args.demo => demo::provide(&store, &url, &directory).await?,
         None if args.restore.is_some() => {}
         None => say(format!("{} --example loads sample items", local.command("up", ""))),
     }
@@ -186,7 +182,11 @@ pub(super) async fn up(args: Up) -> Result<CommandOutput, CommandError> {
     if args.demo {
         let [kill, status, down] = [("kill", "leader"), ("status", ""), ("down", "")]
             .map(|(verb, name)| local.command(verb, name));
-        output.text += &format!("\n{}", demo::suggestions(&url, &kill, &status, &down));
+        output.text += &format!("\nOpen {url}/ui/ in a browser.\n");
+        if demo::has_last_lamp(&store).await {
+            output.text += &demo::suggestions(&url, &directory, &kill);
+        }
+        output.text += &format!("\n{status} shows the nodes, and {down} stops them.");
         return Ok(CommandOutput::ok(output.text));
     }
     // Of the sample items, this finds the one that the tutorial buys.
