@@ -22,14 +22,26 @@ done
 # shellcheck source=scripts/lib/throwaway-cluster.sh
 source scripts/lib/throwaway-cluster.sh
 
+# Provides the lamp and the token that `make demo` has.
+prepare_readme() {
+    "$BIN" create-item --url "$URL" --sku LAMP-BRASS --stock 1 --title 'Brass desk lamp' \
+        --topic Light --price 89.00 >/dev/null
+    mkdir -p "$DIR/run/demo"
+    "$BIN" token create web --scope channel --channel web --url "$URL" >"$DIR/run/demo/web.token"
+    cp README.md "$DIR"
+}
+
 failed=0
+examples=$PWD/scripts/check/documents/examples.py
 # Each document has a new store.
 for document in README.md docs/internals/tour.md docs/api; do
     cluster
-    # The README's examples are for the demo.
-    [[ $document != README.md ]] || "$BIN" create-item --url "$URL" --sku LAMP-BRASS --stock 1 \
-        --title 'Brass desk lamp' --topic Light --price 89.00 >/dev/null
-    python3 -B scripts/check/documents/examples.py "$document" "$URL" "$@" || failed=1
+    directory=$PWD
+    if [[ $document == README.md ]]; then
+        prepare_readme
+        directory=$DIR
+    fi
+    env --chdir "$directory" python3 -B "$examples" "$document" "$URL" "$@" || failed=1
     all_alive || failed=1
     end_cluster
 done
