@@ -7,7 +7,7 @@ use proptest::prelude::*;
 use pygmy_storage::{
     disk::{
         DirVolume, Level, MemoryVolume, Volume,
-        level::{FACTS, STOCK_AND_MONEY},
+        level::{FACTS, ONE_MEANING, STOCK_AND_MONEY},
     },
     model::{
         AbsentFields, AmendOrder, Author, Booking, ChangeOrder, ChangeStock, Changes, ChannelCall,
@@ -143,7 +143,7 @@ pub(super) fn command(m: &Machine, step: Step) -> Command {
             on_hand: None,
             codes: None,
             customer_limit,
-            takes: state.level() == Level::LATEST && units > 2,
+            takes: state.level() >= ONE_MEANING && units > 2,
         }),
         4 => Command::DeleteItem(DeleteItem { id: item, precondition }),
         5 => Command::PutItems(PutItems {

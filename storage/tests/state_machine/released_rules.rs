@@ -3,11 +3,12 @@
 //!
 //! Version 0.6.0 has written `released_rules.txt` up to level 15, and 0.7.0 the rest. So its lines
 //! never change, and neither do the commands that `random_commands` draws at these levels. The same
-//! holds for `released_rules/branches.txt`, which 0.7.0 has written.
+//! holds for `released_rules/branches.txt`, which 0.7.0 has written, and for `office.txt` of 0.8.0.
 //!
 //! If a line differs, [`trace`] finds the command.
 
 mod branches;
+mod office;
 mod trace;
 
 use pygmy_storage::{
@@ -134,6 +135,27 @@ fn run_with_branches(seed: u64) -> u128 {
     recording.into_hash()
 }
 
+/// The hash of a store at level 17. Every third one begins at level 16, and is raised on the way.
+fn run_with_office(seed: u64) -> u128 {
+    let mut recording = Recording::new(&format!("office-seed-{seed}"));
+    let mut random = ChaCha8Rng::seed_from_u64(seed);
+    let first_level = if seed.is_multiple_of(3) { 16 } else { 17 };
+    recording.apply(&at(1000, Command::RaiseLevel(Level::new(first_level))));
+    for command in branches::set_up(&mut random) {
+        recording.apply(&at(0, command));
+    }
+    for number in 0..300 {
+        let proposal = match number {
+            100 => at(0, Command::RaiseLevel(Level::new(17))),
+            _ => office::draw(&recording.machine, &mut random),
+        };
+        if recording.has_level_for(&proposal) {
+            recording.apply(&proposal);
+        }
+    }
+    recording.into_hash()
+}
+
 #[test]
 fn released_levels_keep_outcomes_and_hashes() {
     let mut lines = String::new();
@@ -153,4 +175,14 @@ fn level_16_keeps_rules_of_branches() {
         lines += &format!("level 16, seeds from {first}: {sum:032x}\n");
     }
     assert!(lines == include_str!("released_rules/branches.txt"), "the hashes are now:\n{lines}");
+}
+
+#[test]
+fn level_17_keeps_rules_of_office() {
+    let mut lines = String::new();
+    for first in (0..600).step_by(30) {
+        let sum = (first..first + 30).fold(0, |sum, seed| sum ^ run_with_office(seed));
+        lines += &format!("level 17, seeds from {first}: {sum:032x}\n");
+    }
+    assert!(lines == include_str!("released_rules/office.txt"), "the hashes are now:\n{lines}");
 }

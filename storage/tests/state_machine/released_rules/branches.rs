@@ -53,7 +53,7 @@ pub(super) fn draw(m: &Machine, random: &mut ChaCha8Rng) -> Proposal {
     with_key(proposal, random)
 }
 
-fn some_location(random: &mut ChaCha8Rng) -> &'static str {
+pub(super) fn some_location(random: &mut ChaCha8Rng) -> &'static str {
     NAMES.choose(random).unwrap()
 }
 
