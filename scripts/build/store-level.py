@@ -22,6 +22,7 @@ from typing import Any
 
 from stored_branches import BranchFacts
 from stored_facts import Facts
+from stored_office import OfficeFacts
 
 API, PEER = "127.0.0.1:27101", "127.0.0.1:27111"
 CONFIG = f"""
@@ -132,6 +133,8 @@ def fill(level: int, imports: list[list[object]], facts: Facts | None) -> dict[s
     """Writes the records. Returns some orders with their idempotency keys."""
     if level >= 4:
         call("PUT", "/v1/policy/currency", {"currency": "EUR"})
+    if level >= 17:
+        call("PUT", "/v1/policy/stock", {"commit_until_shipped": False})
     for item in [*range(1, 41), 800]:
         title = f"Book {item} " + "über Größe " * (60 if item > 30 else 1)
         fields = {"title": title, "topic": "T", "price_cents": 100 + item}
@@ -224,10 +227,11 @@ def record(program: Path, directory: Path, is_draft: bool, is_archive: bool) -> 
         call("PATCH", "/v1/cluster/settings", settings)
         await_archived()
     years = [2018, 2019] if level >= 9 else []
-    kind = BranchFacts if level >= 16 else Facts
+    kind = OfficeFacts if level >= 17 else BranchFacts if level >= 16 else Facts
     facts = kind(program, directory, f"http://{API}") if level >= 15 else None
     imports = [past_orders(year, level > 9 or not is_draft) for year in years]
     expected: dict[str, object] = {
+        "level": max(level, 16),
         "keys": fill(level, imports, facts),
         "imports": [past_orders(year, True) for year in years],
     }

@@ -72,6 +72,6 @@ class BranchFacts(Facts):
         aside = {"lines": units(900, 1), "pickup_location": "port", "ttl_seconds": 86400}
         self.write("POST /v1/reservations", aside, 201)
         self.token("create", "clerk", "--scope", "clerk", "--location", "port")
-        self.token("create", "shop", "--scope", "shop")
+        self.token("create", "shop", "--scope", "shop", "--location", "main")
         self.reads += ["/v1/deliveries", "/v1/counts", "/v1/transfers", "/v1/orders?unknown_sku=*"]
         return super().finish()

@@ -8,7 +8,7 @@
 //!
 //! Those of single feature levels have one node, and some no backup; `scripts/build/store-level.py`
 //! writes them. The others are packed by `tar --sort=name -cf - * | zstd -19 --long=27`, which
-//! stores data that the members have in common only once. `archive-16.tar.zst` has the archive of a
+//! stores data that the members have in common only once. `archive-*.tar.zst` has the archive of a
 //! log in `archive/`, in place of data directories and backup.
 //!
 //! The wall clock of the processes is set to the time at which the data was written, because
@@ -28,7 +28,7 @@ use pygmy_harness::{
     process::pygmy_ok,
     sweep,
 };
-use release::{Archive, LEVELS, LOG_ARCHIVE, RELEASES, Release};
+use release::{Archive, LEVELS, LOG_ARCHIVES, RELEASES, Release};
 use serde_json::{Value, json};
 
 /// Clusters that one test runs at a time. With all at once, reads on two CPUs miss their deadline.
@@ -42,7 +42,8 @@ fn chosen(archives: &[Archive]) -> impl Iterator<Item = &Archive> {
 /// Checks that a cluster shows all data of a release and accepts new writes.
 async fn expect_release(cluster: &Cluster, release: &Release, next_order: u64) {
     // Older data is raised at once, but the newest level waits for its hour.
-    assert_eq!(cluster.status().await.level, 16, "{}", release.name);
+    let level = release.expected_if_any("level").unwrap_or(json!(16));
+    assert_eq!(level, cluster.status().await.level, "{}", release.name);
     expect_content(cluster, release).await;
     expect_keys_replay(cluster, release).await;
     expect_writes_replay(cluster, release).await;
@@ -101,7 +102,12 @@ async fn open_data_directories(archive: &Archive) {
     // A member without a state database rebuilds it from the released snapshot and log.
     let last = cluster.names().pop().unwrap();
     assert!(cluster.stop(&last).await.success());
-    fs::remove_dir_all(cluster.data(&last).join("db/state-0000000001")).unwrap();
+    // A purge of erased data gives the database another number.
+    let databases = fs::read_dir(cluster.data(&last).join("db")).unwrap();
+    let mut states = Vec::from_iter(databases.map(|entry| entry.unwrap().path()));
+    states.retain(|path| path.file_name().unwrap().to_str().unwrap().starts_with("state-"));
+    assert!(!states.is_empty());
+    states.iter().for_each(|path| fs::remove_dir_all(path).unwrap());
     cluster.start_node(&last);
     cluster.await_serving().await;
     cluster.verify().await;
@@ -158,8 +164,12 @@ async fn expect_backup_restores(cluster: &mut Cluster, release: &Release) {
 /// released entries keep their effect.
 #[tokio::test]
 async fn released_log_archive_restores() {
+    stream::iter(&LOG_ARCHIVES).for_each_concurrent(CLUSTERS_MAX, restore_log_archive).await;
+}
+
+async fn restore_log_archive(stored: &Archive) {
     let mut cluster = Cluster::prepare(Spec::one());
-    let release = LOG_ARCHIVE.unpack(cluster.directory());
+    let release = stored.unpack(cluster.directory());
     let archive = cluster.directory().join("archive");
     let drill = cluster.directory().join("drill");
     let drill = drill.to_str().unwrap();

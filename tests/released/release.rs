@@ -22,7 +22,7 @@ const ONE_MEMBER: &[(u16, u16)] = &[(27101, 27111)];
 const THREE_MEMBERS: &[(u16, u16)] = &[(27101, 27111), (27102, 27112), (27103, 27113)];
 
 /// The archives that have a backup, oldest first.
-pub(crate) const RELEASES: [Archive; 13] = [
+pub(crate) const RELEASES: [Archive; 14] = [
     // Written by commit e829025, with format version 1.
     Archive { file: "v0.1.0.tar.zst", time: "2026-12-18T03:01:00Z", ports: THREE_MEMBERS },
     // Written by commit 136c74c, at feature level 4.
@@ -48,6 +48,8 @@ pub(crate) const RELEASES: [Archive; 13] = [
     Archive { file: "level-16.tar.zst", time: "2027-01-04T20:03:00Z", ports: ONE_MEMBER },
     // Version 0.7.0, with an open count and an expected delivery.
     Archive { file: "fdaf3da.tar.zst", time: "2027-01-04T23:09:00Z", ports: THREE_MEMBERS },
+    // Version 0.8.0.
+    Archive { file: "level-17.tar.zst", time: "2027-01-10T13:00:00Z", ports: ONE_MEMBER },
 ];
 
 /// The data of a single node at each feature level between those of the releases.
@@ -64,10 +66,14 @@ pub(crate) const LEVELS: [Archive; 8] = [
     Archive::of_level("level-10.tar.zst"),
 ];
 
-/// An archive of the log that version 0.7.0 has written: a base of the empty store, and segments
-/// with the commands of all levels up to 16. Earlier releases have the same format.
-pub(crate) const LOG_ARCHIVE: Archive =
-    Archive { file: "archive-16.tar.zst", time: "2027-01-05T04:08:00Z", ports: ONE_MEMBER };
+/// Archives of the log: a base of the empty store, and segments with the commands of all levels up
+/// to their own. Earlier releases have the same format.
+pub(crate) const LOG_ARCHIVES: [Archive; 2] = [
+    // Version 0.7.0.
+    Archive { file: "archive-16.tar.zst", time: "2027-01-05T04:08:00Z", ports: ONE_MEMBER },
+    // Version 0.8.0.
+    Archive { file: "archive-17.tar.zst", time: "2027-01-10T13:00:00Z", ports: ONE_MEMBER },
+];
 
 /// An unpacked archive.
 pub(crate) struct Release {
