@@ -6,4 +6,4 @@ images:
   - name: localhost/pygmy
     newName: registry.example.com/pygmy
     # Never a moving tag: an evicted pod would upgrade itself.
-    newTag: 0.7.0
+    newTag: 0.8.0

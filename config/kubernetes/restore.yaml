@@ -29,7 +29,7 @@ spec:
         fsGroup: 65532
       containers:
         - name: restore
-          image: registry.example.com/pygmy:0.7.0
+          image: registry.example.com/pygmy:0.8.0
           # Optional: --time 2026-12-24T14:02:00Z, --identity /run/pygmy-restore/age.key
           args: [restore, --config, /etc/pygmy/node.toml, "s3://BUCKET/FOLDER"]
           env:

@@ -3,7 +3,7 @@
 /**
  * Plugin Name: Pygmy for WooCommerce
  * Description: Sells one stock together with your other shops and tills, and never a unit twice.
- * Version: 0.7.0
+ * Version: 0.8.0
  * Requires at least: 6.7
  * Requires PHP: 8.1
  * Requires Plugins: woocommerce

@@ -191,7 +191,8 @@ def upgrades():
 def finds_what_the_new_defaults_concern() -> None:
     delivery = "pygmy stock 2 --delta 1 --reference ERP --unique-reference=false"
     run(delivery, delivery)
-    assert json.loads(run(documented("group_by(")))["reference"] == "ERP"
+    assert json.loads(run(documented("group_by([.item")))["reference"] == "ERP"
+    finds_sales_with_one_reference()
     run("pygmy policy set commit_until_shipped=false", "pygmy policy set time_zone=Europe/Berlin")
     orders.append("with-address")
     sale = json.loads(run("pygmy buy 1 --reference with-address --metadata street=High --json"))
@@ -201,6 +202,13 @@ def finds_what_the_new_defaults_concern() -> None:
     assert run(unerased).split() == [str(sale["id"])]
     run(f"pygmy erase-order {sale['id']} --reference=false")
     assert not run(unerased)
+
+
+def finds_sales_with_one_reference() -> None:
+    for item in (1, 2):
+        run(f"pygmy buy {item} --already-sold --reference market --unique-reference=false")
+        orders.append("market")
+    assert json.loads(run(documented("group_by([.channel")))["reference"] == "market"
 
 
 def backs_up_and_drills():

@@ -10,7 +10,7 @@ use Pygmy\Woo\Hooks\Request;
 /** Connects the plugin's parts to the hooks of WordPress. */
 final class Plugin
 {
-    public const VERSION = '0.7.0';
+    public const VERSION = '0.8.0';
     private const SCHEDULE = 'pygmy_each_minute';
 
     private static string $file;

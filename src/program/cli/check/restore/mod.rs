@@ -61,7 +61,7 @@ const CACHE_BYTES: u64 = 64 << 20;
 
 /// The date of this version, in milliseconds since the Unix epoch. A test compares it with the
 /// changelog.
-const RELEASED_MS: LogTimeMs = 1_799_020_800_000;
+const RELEASED_MS: LogTimeMs = 1_799_539_200_000;
 /// A clock is wrong if it is earlier than [`RELEASED_MS`] by more than this, because the date
 /// begins earlier in some time zones than in UTC.
 const TIME_ZONES_MS: LogTimeMs = 24 * 3_600_000;
