@@ -249,7 +249,7 @@ upgrade-check:
 
 bench:
 	scripts/measure/bench.sh $(if $(BASELINES),--baselines $(BASELINES)) --rounds $(ROUNDS) \
-		--seconds $(SECONDS) --out $(OUT) --document docs/benchmarks.md $(ARGS)
+		--seconds $(SECONDS) --out $(OUT) $(if $(BEFORE),,--document docs/benchmarks.md) $(ARGS)
 
 postman-check:
 	scripts/check/postman-check.sh
