@@ -128,7 +128,7 @@ class Week:
 
     def vases_break(self) -> None:
         self.shelf.move("VASE", -3)
-        command = "stock sku:VASE --delta -3 --reason damaged --reference fall"
+        command = "stock sku:VASE --delta -3 --reason damaged --reference fall --location main"
         self.cluster.run("ben", command)
         self.cluster.run("ben", command, refusal="reference")
 
