@@ -60,8 +60,8 @@ async fn require_one_place(client: &Client, name: &ItemName) -> Result<(), Comma
         return Ok(());
     }
     Err(CommandError::usage(format!(
-        "{name} lies at {}, so nothing was changed; add --location with the place that has lost \
-         the units",
+        "the item {name} lies at {}, so nothing was changed; add --location with the place that \
+         has lost the units",
         places.join(", ")
     )))
 }
