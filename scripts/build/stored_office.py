@@ -19,7 +19,7 @@ class OfficeFacts(BranchFacts):
         self.reads += [f"/v1/items/{own}/availability", f"/v1/items/{own}/ledger?limit=1000"]
 
     def create_after_sale(self, place: str, item: int) -> None:
-        sold = units(item, 1, shipped=1, location="main") + [{"sku": "GIFT-1", "quantity": 1}]
+        sold = [*units(item, 1, shipped=1, location="main"), {"sku": "GIFT-1", "quantity": 1}]
         self.write(f"PUT /v1/channel-orders/{place}:new", {"revision": 1, "lines": sold})
         bowl = {"title": "Bowl", "topic": "T", "price_cents": 5, "sku": f"S-{item}"}
         self.write(f"PUT /v1/items/{item}", bowl, 201)
