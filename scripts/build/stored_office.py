@@ -43,6 +43,7 @@ class OfficeFacts(BranchFacts):
             loss = {"delta": -3, "reason": reason, "location": place, "note": "from the window"}
             index = self.write(post, loss)["version"]
         self.write(post, {"undo": index, "reason": "stolen", "delta": -1})
+        self.write(post, {"delta": -1, "reason": "stolen"}, 409)
 
     def end_hold(self, place: str, item: int) -> None:
         put = f"PUT /v1/channel-orders/{place}:declined"

@@ -295,9 +295,14 @@ fn advice(why: &LocationRefusal) -> &'static str {
         }
         LocationRefusal::OfToken { .. } => " Revoke the token first.",
         LocationRefusal::Unnamed { .. } => " Send a count with `location`.",
-        LocationRefusal::Lacks { .. }
-        | LocationRefusal::Claimed { .. }
-        | LocationRefusal::Bound { .. } => {
+        LocationRefusal::Unplaced { .. } => {
+            " Send a new request with the `location` at which it has happened."
+        }
+        LocationRefusal::Lacks { .. } => {
+            " If the units were at another location, name that one. If the units have left \
+             already, report that with `happened_at`."
+        }
+        LocationRefusal::Claimed { .. } | LocationRefusal::Bound { .. } => {
             " If the units have left already, report that with `happened_at`."
         }
         LocationRefusal::HasPromises { .. } => {
@@ -464,6 +469,7 @@ pub(super) fn rejection(rejection: &Rejection) -> ApiError {
                     .without_line()
             }
             LocationRefusal::Unnamed { item, .. }
+            | LocationRefusal::Unplaced { item, .. }
             | LocationRefusal::Delivered { item, .. }
             | LocationRefusal::Arrived { item, .. }
             | LocationRefusal::WhichCount { item, .. } => {

@@ -249,7 +249,7 @@ async fn office_writes_off_and_reads_todays_losses() {
     };
     let loss = "stock sku:MUG-BLUE --delta -2 --reason damaged";
     for (line, words) in [
-        (loss, "nothing was changed; add --location"),
+        (loss, "with the --location at which"),
         (&format!("{loss} --location town"), "MUG-BLUE"),
         ("losses --from yesterday --time-zone UTC --json", r#""location":"town","write_offs":1"#),
         ("losses --to yesterday --time-zone UTC --json", r#""rows":[]"#),

@@ -49,7 +49,7 @@ pub(crate) const RELEASES: [Archive; 14] = [
     // Version 0.7.0, with an open count and an expected delivery.
     Archive { file: "fdaf3da.tar.zst", time: "2027-01-04T23:09:00Z", ports: THREE_MEMBERS },
     // Version 0.8.0.
-    Archive { file: "level-17.tar.zst", time: "2027-01-10T13:00:00Z", ports: ONE_MEMBER },
+    Archive { file: "level-17.tar.zst", time: "2027-01-10T15:55:00Z", ports: ONE_MEMBER },
 ];
 
 /// The data of a single node at each feature level between those of the releases.
@@ -72,7 +72,7 @@ pub(crate) const LOG_ARCHIVES: [Archive; 2] = [
     // Version 0.7.0.
     Archive { file: "archive-16.tar.zst", time: "2027-01-05T04:08:00Z", ports: ONE_MEMBER },
     // Version 0.8.0.
-    Archive { file: "archive-17.tar.zst", time: "2027-01-10T13:00:00Z", ports: ONE_MEMBER },
+    Archive { file: "archive-17.tar.zst", time: "2027-01-10T15:55:00Z", ports: ONE_MEMBER },
 ];
 
 /// An unpacked archive.

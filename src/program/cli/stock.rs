@@ -9,16 +9,14 @@ use super::{
 };
 use crate::{
     api::ChangeStockBody,
-    client::{
-        Client,
-        request::{AdjustStock, DismissWithheld, GetIdentity},
-    },
+    client::request::{AdjustStock, DismissWithheld},
 };
 
 pub(super) async fn run(args: Stock) -> Result<CommandOutput, CommandError> {
     if args.delta.is_some_and(i64::is_negative) && args.reason == "received" {
         return Err(CommandError::usage(
-            "a negative --delta needs its reason; add --reason damaged or --reason correction",
+            "a negative --delta needs its reason; add --reason damaged, stolen, sent_back or \
+             given_away, or --reason correction if no goods were lost",
         ));
     }
     let (write, json) = (PendingWrite::new(&args.writing)?, args.writing.reading.json);
@@ -35,11 +33,6 @@ pub(super) async fn run(args: Stock) -> Result<CommandOutput, CommandError> {
         let item = item.map_err(|error| named_items::retry_by_number(error, &name, number))?;
         return Ok(show_item(&item, decimals, json));
     }
-    let is_removal = args.delta.is_some_and(i64::is_negative) && args.undo.is_none();
-    // A retry must reach the store, whatever has moved since its first attempt.
-    if is_removal && change.location.is_none() && args.writing.since.is_none() {
-        require_one_place(&write.client, &name).await?;
-    }
     (change.undo, change.note) = (args.undo, args.note);
     change.new_goods = args.new_goods.then_some(true);
     let adjust = match &name {
@@ -48,20 +41,4 @@ pub(super) async fn run(args: Stock) -> Result<CommandOutput, CommandError> {
     };
     let item = write.execute_if(args.if_version, adjust).await?;
     Ok(show_item(&item, decimals, json))
-}
-
-/// Refuses to guess the shelf of an item that also lies outside `main`, unless the token has one.
-async fn require_one_place(client: &Client, name: &ItemName) -> Result<(), CommandError> {
-    let found = named_items::read(client, std::slice::from_ref(name)).await?.items;
-    let shelves = found.iter().flat_map(|item| &item.locations).filter(|shelf| shelf.on_hand > 0);
-    let places: Vec<&str> = shelves.map(|shelf| shelf.location.as_str()).collect();
-    let is_at_main = places.iter().all(|place| *place == "main");
-    if is_at_main || client.execute(GetIdentity::new()).await?.location.is_some() {
-        return Ok(());
-    }
-    Err(CommandError::usage(format!(
-        "the item {name} lies at {}, so nothing was changed; add --location with the place that \
-         has lost the units",
-        places.join(", ")
-    )))
 }

@@ -70,8 +70,9 @@ async fn opposite(
     validator.check(change.reason == reason, "/reason", detail);
     let remaining = sent.delta.unwrap_or(0);
     let detail = format_args!(
-        "must be from {} to 0, for the units that were really lost; further ones need a write-off",
-        row.delta + 1
+        "must be the units that were really lost: above the {} of the write-off, and at most 0; \
+         further ones need a new write-off",
+        row.delta
     );
     validator.check(row.delta < remaining && remaining <= 0, "/delta", detail);
     validator.finish()?;

@@ -26,6 +26,49 @@ async fn losses(store: &Store) -> Vec<String> {
 }
 
 #[tokio::test]
+async fn loss_needs_its_place_among_several() {
+    let store = lamps().await;
+    let loss = json!({ "delta": -1, "reason": "damaged" });
+    let late = json!({ "delta": -1, "reason": "stolen", "happened_at": minutes_ago(60) });
+    let missed = json!({ "delta": -1, "reason": "count" });
+    for request in [change(&loss), change(&late), change(&missed), post("/v1/skus/L/stock", &loss)]
+    {
+        let problem = store.send(request).await.json();
+        assert_eq!(problem["code"], "wrong_state");
+        assert!(problem["detail"].as_str().unwrap().contains("`location`"), "{problem}");
+    }
+    assert_eq!(shelves(&store).await, "main 5, outlet 4, town 3");
+
+    let token = json!({ "name": "town", "branch": true, "location": "town" });
+    let secret = ok(&store, post("/v1/tokens", &token)).await["secret"].take();
+    let bearer = format!("Bearer {}", secret.as_str().unwrap());
+    ok(&store, change(&loss).header("authorization", &bearer)).await;
+    // A shop corrects the number of the whole pool, and knows no shelves.
+    ok(&store, change(&json!({ "delta": -1, "reason": "correction" }))).await;
+    assert_eq!(shelves(&store).await, "main 4, outlet 4, town 2");
+}
+
+#[tokio::test]
+async fn emptied_branch_may_have_had_the_loss() {
+    let store = lamps().await;
+    for (from, units) in [("outlet", 4), ("town", 3)] {
+        let transfer = of(units, json!({ "from": from, "to": "main", "reference": from }));
+        ok(&store, post("/v1/transfers", &transfer)).await;
+    }
+    let late = json!({ "delta": -1, "reason": "damaged", "happened_at": minutes_ago(60) });
+    assert_eq!(store.send(change(&late)).await.json()["code"], "wrong_state");
+}
+
+#[tokio::test]
+async fn item_of_one_place_needs_no_location() {
+    let store = lamps().await;
+    let item = json!({ "title": "T", "topic": "T", "price_cents": 1, "stock": 2 });
+    ok(&store, put("/v1/items/9", &item)).await;
+    let loss = json!({ "delta": -1, "reason": "damaged" });
+    assert_eq!(ok(&store, post("/v1/items/9/stock", &loss)).await["on_hand"], 1);
+}
+
+#[tokio::test]
 async fn undo_restores_shelf_and_losses_once() {
     let store = lamps().await;
     let (undo, _) = (mistake(&store).await, ok(&store, buy(1, 1)).await);

@@ -188,6 +188,8 @@ pub(crate) const OPEN_SHELVES: Level = Level(17);
 /// A loss can have another reason than damage, and can be taken back. A damaged return without a
 /// receipt is a loss, too.
 pub const LOSS_REASONS: Level = Level(17);
+/// A write-off, or the difference of a count, must name its location if the item has shelves.
+pub(crate) const PLACED_LOSSES: Level = Level(17);
 
 impl Level {
     /// The level of the first release, and of records without a level.

@@ -303,4 +303,10 @@ pub enum LocationRefusal {
         name: String,
         is_ambiguous: bool,
     },
+    #[error("{name} is kept by location, and this change of its stock names none")]
+    Unplaced {
+        #[serde(with = "Added::<17>")]
+        item: ItemId,
+        name: String,
+    },
 }

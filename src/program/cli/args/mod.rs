@@ -257,7 +257,7 @@ Each sale and refund counts at the time at which it has happened. The totals inc
     /// Show the units that were written off, by reason and location
     #[command(after_help = "Example:
   pygmy losses --from 2025-01-01 --to 2025-02-01
-`pygmy stock 5 --delta -1 --reason stolen` writes a unit off.")]
+`pygmy stock 5 --delta -1 --reason stolen --location main` writes a unit off.")]
     Losses(Losses),
     /// Cancel an order or a part of it, and return the unshipped units to stock
     #[command(after_help = "Examples:

@@ -316,9 +316,7 @@ fn plan(
     fact: &StockFact,
     at: Spot,
 ) -> Result<Movement, Rejection> {
-    if matches!(change, StockChange::Set(_)) && at.location.is_none() {
-        item.check_only_at_main()?;
-    }
+    stock::check_place(state, item, change, reason, &at)?;
     let movement = match change {
         StockChange::Delta(delta) if fact.happened_ms.is_none() => {
             Movement::planned(delta, reason, at)

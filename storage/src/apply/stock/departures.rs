@@ -3,10 +3,37 @@
 use std::sync::Arc;
 
 use crate::{
-    disk::level::DATED_TRANSFERS,
-    model::{DAY_MS, Item, LocationRefusal, MAIN, Shelf, Spot, StockroomRefusal, clamped},
+    disk::level::{DATED_TRANSFERS, PLACED_LOSSES},
+    model::{
+        DAY_MS, Item, LocationRefusal, MAIN, Shelf, Spot, StockChange, StockReason,
+        StockroomRefusal, clamped,
+    },
     state::State,
 };
+
+/// Refuses a count or a loss that names no location, unless it can only mean `main`. A wrong guess
+/// would let a branch promise goods that are gone. For a loss, today's shelves do not tell: the
+/// report may be late, and a branch may have more than its books.
+///
+/// The difference of a correction needs no location, because a shop corrects the whole pool.
+pub(crate) fn check_place(
+    state: &State,
+    item: &Item,
+    change: StockChange,
+    reason: StockReason,
+    at: &Spot,
+) -> Result<(), LocationRefusal> {
+    if at.location.is_some() {
+        return Ok(());
+    }
+    let StockChange::Delta(units) = change else { return item.check_only_at_main() };
+    let is_of_one_shelf = reason == StockReason::Count || reason.is_loss() && units < 0;
+    let has_several = item.shelves.is_some() && state.locations().are_several();
+    if is_of_one_shelf && has_several && state.level() >= PLACED_LOSSES {
+        return Err(LocationRefusal::Unplaced { item: item.id, name: item.name() });
+    }
+    Ok(())
+}
 
 /// Refuses a plan for which a shelf lacks the units, or has only bound ones.
 pub(crate) fn check_units(

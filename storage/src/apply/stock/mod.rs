@@ -54,7 +54,7 @@ pub(crate) use self::hold_allocation::share_marked;
 pub(super) use self::{
     booking::{book, expect_shelves},
     books::{Books, update_copy, update_item, update_renamed_item},
-    departures::{check_past_transfer, check_removal, check_units, origins},
+    departures::{check_past_transfer, check_place, check_removal, check_units, origins},
     full_counts::note_recount,
     hold_allocation::{plan_missing, share_all, uncertain_units},
     ledger::close_ledger,

@@ -99,6 +99,9 @@ fn loss(item: u64, units: u64, now_ms: u64, random: &mut ChaCha8Rng) -> Command 
     request.reason = *LOSSES.choose(random).unwrap();
     request.fact = StockFact::new(random.random_bool(0.5).then_some(now_ms - 100), false);
     request.fact.note = Some("in the window".to_owned());
+    if random.random_bool(0.3) {
+        request.lines = [((item, None), change)].into();
+    }
     Command::BookStock(request)
 }
 
