@@ -15,9 +15,11 @@ set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 
 readonly PACKAGES=(
-    playwright-core@1.66.1 axe-core@4.14.2 eslint@10.17.0 @eslint/js@10.0.1 globals@17.16.0
-    typescript@7.1.2
+    axe-core@4.14.2 eslint@10.17.0 @eslint/js@10.0.1 globals@17.16.0 typescript@7.1.2
 )
+readonly DRIVER=playwright-core@1.66.1
+# Later ones need the command emulation.setMediaFeaturesOverride, which Firefox ESR 153 lacks.
+readonly FIREFOX_DRIVER=playwright-core@1.64.1
 
 # shellcheck source=scripts/lib/common.sh
 source scripts/lib/common.sh
@@ -34,8 +36,10 @@ for command in npm python3 "${needed[@]}"; do
         die "$command is missing; on Debian: apt-get install ${command%-run}"
 done
 if [[ $* == --firefox ]]; then
+    packages=("${PACKAGES[@]}" "$FIREFOX_DRIVER")
     browser=$(command -v firefox-esr)
 else
+    packages=("${PACKAGES[@]}" "$DRIVER")
     browser=$(command -v chromium-headless-shell || command -v chromium) ||
         die "Chromium is missing; on Debian: apt-get install chromium-headless-shell"
 fi
@@ -45,8 +49,8 @@ source scripts/lib/throwaway-cluster.sh
 readonly WORK="$TARGET/ui-check"
 mkdir -p "$WORK"
 printf '{"private": true}\n' >"$WORK/package.json"
-npm install --prefix "$WORK" --silent --no-audit --no-fund --prefer-offline "${PACKAGES[@]}" ||
-    die "npm cannot install ${PACKAGES[*]}"
+npm install --prefix "$WORK" --silent --no-audit --no-fund --prefer-offline "${packages[@]}" ||
+    die "npm cannot install ${packages[*]}"
 NODE_PATH="$WORK/node_modules" "$WORK/node_modules/.bin/eslint" \
     --config scripts/check/ui/eslint.config.cjs src/http/ui scripts/check/ui \
     integrations/woocommerce/plugin/assets ||
